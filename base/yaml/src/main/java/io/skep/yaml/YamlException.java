@@ -6,7 +6,21 @@ import java.io.IOException;
 public final class YamlException extends IOException {
     private static final long serialVersionUID = 1;
 
-    YamlException(String message) {
-        super(message);
+    private final transient YamlPosition position;
+    private final String reason;
+
+    YamlException(YamlPosition position, String reason) {
+        super(position + ": " + reason);
+        this.position = position;
+        this.reason = reason;
+    }
+
+    public YamlPosition position() {
+        return position;
+    }
+
+    /** Returns the message without the position. */
+    public String reason() {
+        return reason;
     }
 }

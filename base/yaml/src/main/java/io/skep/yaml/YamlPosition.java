@@ -4,7 +4,7 @@ package io.skep.yaml;
 public record YamlPosition(String file, int line) {
     /** Returns an error at this line. */
     public YamlException error(String message) {
-        return new YamlException(this + ": " + message);
+        return new YamlException(this, message);
     }
 
     @Override

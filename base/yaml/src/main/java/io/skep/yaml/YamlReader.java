@@ -14,6 +14,8 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
 import org.snakeyaml.engine.v2.events.AliasEvent;
@@ -33,7 +35,7 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
  * an alias as what it stands for, so a caller may walk the result recursively.
  */
 public final class YamlReader {
-    static final int BYTES_MAX = 1 << 20;
+    public static final int BYTES_MAX = 1 << 20;
     static final int DEPTH_MAX = 32;
     static final int KEY_LENGTH_MAX = 1024;
 
@@ -42,16 +44,18 @@ public final class YamlReader {
 
     private static final String STANDARD_TAGS = "tag:yaml.org,2002:";
 
-    private record Anchored(YamlValue value, long size, int height) {}
+    private record Anchored(YamlValue value, String tag, long size, int height) {}
 
     private final String file;
+    private final Set<String> tags;
     private final Iterator<Event> events;
     private final Map<String, Anchored> anchors = new HashMap<>();
     private long size;
     private int deepest;
 
-    private YamlReader(String file, String text) {
+    private YamlReader(String file, String text, Set<String> tags) {
         this.file = file;
+        this.tags = tags;
         // One buffer for all, or a surrogate pair could be split between two.
         LoadSettings settings =
                 LoadSettings.builder().setBufferSize(text.length() + 2).build();
@@ -70,6 +74,11 @@ public final class YamlReader {
 
     /** Reads the content of a file, which error messages call {@code file}. */
     public static YamlValue parse(String file, byte[] content) throws YamlException {
+        return parse(file, content, Set.of());
+    }
+
+    /** Also accepts these tags, such as {@code !reset}, on the values of keys. */
+    public static YamlValue parse(String file, byte[] content, Set<String> tags) throws YamlException {
         YamlPosition start = new YamlPosition(file, 1);
         if (content.length > BYTES_MAX) {
             throw start.error("the file exceeds the limit of 1 MiB");
@@ -84,7 +93,7 @@ public final class YamlReader {
             throw start.error("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8");
         }
         try {
-            return new YamlReader(file, text).document();
+            return new YamlReader(file, text, tags).document();
         } catch (MarkedYamlEngineException e) {
             int line = e.getProblemMark().map(mark -> mark.getLine() + 1).orElse(1);
             throw new YamlPosition(file, line).error("invalid YAML: " + e.getProblem());
@@ -116,7 +125,18 @@ public final class YamlReader {
     }
 
     private YamlValue value(Event event, int depth) throws YamlException {
+        return value(event, depth, Set.of());
+    }
+
+    private YamlValue value(Event event, int depth, Set<String> allowedTags) throws YamlException {
         YamlPosition position = position(event);
+        String tag = tag(event);
+        if (!tag.isEmpty() && !allowedTags.contains(tag)) {
+            throw position.error(
+                    tags.contains(tag)
+                            ? "the tag " + tag + " is allowed only on the value of a key"
+                            : "unsupported tag " + tag + "; quote a value that starts with \"!\"");
+        }
         if (event instanceof AliasEvent alias) {
             Anchored anchored = anchors.get(alias.getAlias().getValue());
             if (anchored == null) {
@@ -131,16 +151,14 @@ public final class YamlReader {
         count(position, 1, depth);
         YamlValue value;
         if (event instanceof ScalarEvent scalar) {
-            requireStandard(position, scalar.getTag().orElse(STANDARD_TAGS));
             count(position, scalar.getValue().length(), depth);
             boolean text =
                     scalar.getTag().filter((STANDARD_TAGS + "str")::equals).isPresent();
             value = new YamlValue.Scalar(position, scalar.getValue(), scalar.isPlain() && !text);
         } else {
-            requireStandard(position, ((CollectionStartEvent) event).getTag().orElse(STANDARD_TAGS));
             value = event instanceof MappingStartEvent ? mapping(position, depth) : sequence(position, depth);
         }
-        Anchored anchored = new Anchored(value, size - sizeBefore, deepest - depth);
+        Anchored anchored = new Anchored(value, tag, size - sizeBefore, deepest - depth);
         ((NodeEvent) event).getAnchor().ifPresent(anchor -> anchors.put(anchor.getValue(), anchored));
         deepest = Math.max(deepest, deepestBefore);
         return value;
@@ -163,12 +181,14 @@ public final class YamlReader {
                     || key.text().length() > KEY_LENGTH_MAX) {
                 throw at.error("a key must be a text of at most " + KEY_LENGTH_MAX + " characters");
             }
-            YamlValue value = value(events.next(), depth + 1);
+            Event start = events.next();
+            String tag = tag(start);
+            YamlValue value = value(start, depth + 1, tags);
             if (key.plain() && key.text().equals("<<")) {
                 merged.addAll(value instanceof YamlValue.Sequence several ? several.items() : List.of(value));
                 continue;
             }
-            Member first = members.put(key.text(), new Member(at, value));
+            Member first = members.put(key.text(), new Member(at, value, tag));
             if (first != null) {
                 throw at.error("duplicate key \"" + key.text() + "\"; it is also on line "
                         + first.position().line());
@@ -191,10 +211,16 @@ public final class YamlReader {
         }
     }
 
-    private static void requireStandard(YamlPosition position, String tag) throws YamlException {
-        if (!tag.startsWith(STANDARD_TAGS)) {
-            throw position.error("unsupported tag " + tag + "; quote a value that starts with \"!\"");
-        }
+    /** Returns the tag of the value that starts with this event, or the empty string for a standard one. */
+    private String tag(Event event) {
+        Optional<String> tag = switch (event) {
+            case ScalarEvent scalar -> scalar.getTag();
+            case CollectionStartEvent collection -> collection.getTag();
+            case AliasEvent alias ->
+                Optional.ofNullable(anchors.get(alias.getAlias().getValue())).map(Anchored::tag);
+            default -> Optional.empty();
+        };
+        return tag.filter(name -> !name.startsWith(STANDARD_TAGS)).orElse("");
     }
 
     private YamlPosition position(Event event) {

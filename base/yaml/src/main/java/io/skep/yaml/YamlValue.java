@@ -27,8 +27,16 @@ public sealed interface YamlValue {
     /** A list. */
     record Sequence(YamlPosition position, List<YamlValue> items) implements YamlValue {}
 
-    /** A key's own line, and its value. */
-    record Member(YamlPosition position, YamlValue value) {}
+    /**
+     * A key's own line, and its value.
+     *
+     * @param tag the value's tag, if it is one that the caller of the reader allowed; otherwise empty
+     */
+    record Member(YamlPosition position, YamlValue value, String tag) {
+        public Member(YamlPosition position, YamlValue value) {
+            this(position, value, "");
+        }
+    }
 
     /** A mapping, in the order of the file. */
     record Mapping(YamlPosition position, Map<String, Member> members) implements YamlValue {
@@ -60,7 +68,10 @@ public sealed interface YamlValue {
     }
 
     default boolean isNull() {
-        return this instanceof Scalar scalar && scalar.plain() && scalar.text().matches("|~|null|Null|NULL");
+        return this instanceof Scalar scalar
+                && scalar.plain()
+                && scalar.text().length() <= 4
+                && scalar.text().matches("|~|null|Null|NULL");
     }
 
     default String asText(String what) throws YamlException {

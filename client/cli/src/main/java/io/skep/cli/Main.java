@@ -58,6 +58,7 @@ public final class Main implements Runnable {
                 .addSubcommand(SecretCommand.commandLine(terminal))
                 .addSubcommand(new StatusCommand(terminal))
                 .addSubcommand(new TopCommand(raw))
+                .addSubcommand(StackCommand.commandLine(terminal))
                 .addSubcommand(VolumeCommand.commandLine(terminal))
                 .addSubcommand(new WhyCommand(terminal))
                 .addSubcommand(new DashboardCommand(terminal, System.in))

@@ -13,6 +13,7 @@ import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.SubscribeLogsMessage;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +42,11 @@ public interface ClusterAccess {
      * @throws CommandException why it was refused, or UNAVAILABLE when there was no leader in time
      */
     CommandResult execute(Command command);
+
+    /** Starts a dry run on the state that {@link #read()} returns. */
+    default DryRun dryRun(Instant now) {
+        return new TransactionDryRun(this, now);
+    }
 
     /** Returns the Raft members and their reachability as seen by the leader. */
     List<Member> members();

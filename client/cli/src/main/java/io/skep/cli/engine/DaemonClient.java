@@ -44,6 +44,11 @@ public final class DaemonClient {
         this.host = host;
     }
 
+    public DaemonClient(@Nullable String host, @Nullable String context) {
+        this.host = host;
+        this.context = context;
+    }
+
     /** Signals that the daemon rejected a request or is unreachable. The message is shown to the user. */
     public static final class RequestException extends IOException {
         private static final long serialVersionUID = 1;
@@ -137,7 +142,8 @@ public final class DaemonClient {
         return new DialStdioConnection(dial());
     }
 
-    private Process dial() throws RequestException {
+    /** Returns the command line that runs the docker CLI against the same daemon. */
+    public List<String> docker(List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("docker"));
         if (host != null) {
             command.addAll(List.of("--host", host));
@@ -145,9 +151,13 @@ public final class DaemonClient {
         if (context != null) {
             command.addAll(List.of("--context", context));
         }
-        command.addAll(List.of("system", "dial-stdio"));
+        command.addAll(arguments);
+        return command;
+    }
+
+    private Process dial() throws RequestException {
         try {
-            return new ProcessBuilder(command).start();
+            return new ProcessBuilder(docker(List.of("system", "dial-stdio"))).start();
         } catch (IOException e) {
             throw new RequestException("failed to run the docker CLI, which is required to connect to the daemon;"
                     + " install it, or link Skep's packaging/docker to /usr/bin/docker");

@@ -51,6 +51,7 @@ public final class AuditLog {
     /** They change nothing, whatever their method is and whoever may call them. */
     private static final Set<String> READ_ONLY_ROUTES = Set.of(
             "POST /skep/access/check",
+            "POST /skep/stacks/check",
             "POST /containers/{id}/wait",
             "POST /containers/{id}/resize",
             "POST /exec/{id}/resize",

@@ -7,6 +7,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.CommandAuthorizer;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
+import io.skep.manager.DryRun;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Member;
@@ -21,6 +22,7 @@ import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.SubscribeLogsMessage;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -68,6 +70,28 @@ final class AuthorizedCluster implements ClusterAccess {
         } catch (CommandException e) {
             throw new CommandException(e.code(), redactHidden(e.text()));
         }
+    }
+
+    @Override
+    public DryRun dryRun(Instant now) {
+        DryRun run = whole.dryRun(now);
+        return new DryRun() {
+            @Override
+            public ClusterState state() {
+                return visible(run.state(), CallerPermissions.access(run.state()));
+            }
+
+            @Override
+            public CommandResult execute(Command command) {
+                Command known = command.toBuilder().setCaller(caller).build();
+                CommandAuthorizer.require(run.state(), known);
+                try {
+                    return run.execute(known);
+                } catch (CommandException e) {
+                    throw new CommandException(e.code(), redactHidden(e.text()));
+                }
+            }
+        };
     }
 
     /** Refusals name what stands in the way, which may be something that the caller must not know of. */

@@ -79,6 +79,7 @@ final class RoutePermissions {
                 "GET /skep/why/{name...}");
         put(
                 Permission.OPERATE,
+                "POST /skep/stacks/check",
                 "POST /services/create",
                 "POST /services/{id}/update",
                 "DELETE /services/{id}",

@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.yaml;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,32 @@
+package io.skep.cli;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep stack}: deploys Compose files. Each subcommand is a class of its own. */
+@Command(
+        name = "stack",
+        description = {"Deploy Compose files.", "The result is an ordinary stack for docker stack ls, ps and rm."},
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+final class StackCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private StackCommand() {}
+
+    static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new StackCommand())
+                .addSubcommand(new StackConfigCommand(terminal))
+                .addSubcommand(new StackDeployCommand(terminal))
+                .addSubcommand(new StackDiffCommand(terminal))
+                .setCaseInsensitiveEnumValuesAllowed(true);
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+}

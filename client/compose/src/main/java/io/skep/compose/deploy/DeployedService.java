@@ -1,0 +1,104 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A service of a stack with its tasks, at one moment.
+ *
+ * @param tasks oldest first
+ * @param upToDate the IDs of the tasks that match their service's spec
+ */
+record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToDate) {
+    private static final Set<String> ENDED = Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
+
+    /** Returns the services of a stack by name. */
+    static Map<String, DeployedService> list(StackApi api, String stack) throws IOException {
+        List<String> label = List.of(StackModel.NAMESPACE + "=" + stack);
+        List<JsonView> services = api.get("/services" + StackApi.filters(Map.of("label", label)) + "&status=true")
+                .list();
+        Map<String, List<JsonView>> tasks = api.get("/tasks" + StackApi.filters(Map.of("label", label))).list().stream()
+                .sorted(Comparator.comparing((JsonView task) -> Instant.parse(task.text("CreatedAt")))
+                        .thenComparing(task -> !hasEnded(task)))
+                .collect(Collectors.groupingBy(task -> task.text("ServiceID")));
+        Set<String> upToDate = api
+                .get("/tasks" + StackApi.filters(Map.of("label", label, "_up-to-date", List.of("true"))))
+                .list()
+                .stream()
+                .map(task -> task.text("ID"))
+                .collect(Collectors.toSet());
+        Map<String, DeployedService> byName = new LinkedHashMap<>();
+        for (JsonView service : services) {
+            byName.put(
+                    service.text("Spec", "Name"),
+                    new DeployedService(service, tasks.getOrDefault(service.text("ID"), List.of()), upToDate));
+        }
+        return byName;
+    }
+
+    static String state(JsonView task) {
+        return task.text("Status", "State");
+    }
+
+    static boolean hasEnded(JsonView task) {
+        return ENDED.contains(state(task));
+    }
+
+    static boolean hasFailed(JsonView task) {
+        return state(task).equals("failed") || state(task).equals("rejected");
+    }
+
+    JsonView spec() {
+        return service.at("Spec");
+    }
+
+    /** Returns {@code Replicated}, {@code Global}, {@code ReplicatedJob} or {@code GlobalJob}. */
+    static String mode(JsonView spec) {
+        return String.join("", spec.fields("Mode").keySet());
+    }
+
+    boolean isJob() {
+        return mode(spec()).endsWith("Job");
+    }
+
+    boolean isScheduled() {
+        return !spec().text("Labels", "io.skep.schedule").isBlank();
+    }
+
+    String updateState() {
+        return service.text("UpdateStatus", "State");
+    }
+
+    String slot(JsonView task) {
+        return mode(spec()).startsWith("Global") ? task.text("NodeID") : String.valueOf(task.number("Slot"));
+    }
+
+    /** Returns the newest task of each slot or node, and for a job only those of its last run. */
+    List<JsonView> newestTasks() {
+        Map<String, JsonView> newest = new HashMap<>();
+        for (JsonView task : tasks) {
+            if (!task.text("DesiredState").equals("remove")
+                    && task.number("JobIteration", "Index") == service.number("JobStatus", "JobIteration", "Index")) {
+                newest.put(slot(task), task);
+            }
+        }
+        return List.copyOf(newest.values());
+    }
+
+    /** Whether a task failed, and its restart policy gives it no replacement. */
+    boolean hasGivenUp() {
+        JsonView policy = spec().at(SpecEdits.TASK, "RestartPolicy");
+        return !isScheduled()
+                && (policy.text("Condition").equals("none") || policy.number("MaxAttempts") > 0)
+                && newestTasks().stream().anyMatch(task -> hasFailed(task) && upToDate.contains(task.text("ID")));
+    }
+}

@@ -1,0 +1,72 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.StackChange.Action;
+import io.skep.compose.deploy.StackPlan.NetworkStep;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Compares a stack's networks with those of the cluster. A network can be created, but not changed. */
+final class NetworkPlanner {
+    private NetworkPlanner() {}
+
+    static List<NetworkStep> plan(StackApi api, StackModel stack, Diagnostics diagnostics) throws IOException {
+        List<NetworkStep> steps = new ArrayList<>();
+        for (StackModel.Network network : stack.networks()) {
+            String name = network.name();
+            JsonView current = api.find("/networks/" + StackApi.encode(name) + "?scope=swarm");
+            boolean exists = current.text("Name").equals(name);
+            if (network.external()) {
+                if (!exists) {
+                    diagnostics.error(
+                            network.origin(),
+                            "the cluster has no network " + name
+                                    + "; create it with: docker network create --driver overlay --attachable " + name);
+                }
+                continue;
+            }
+            steps.add(new NetworkStep(
+                    network, new StackChange("network", name, exists ? Action.UNCHANGED : Action.CREATE)));
+            List<String> differences = exists ? differences(current, new JsonView(network.spec())) : List.of();
+            if (exists && !current.text("Labels", StackModel.NAMESPACE).equals(stack.name())) {
+                diagnostics.note(
+                        network.origin(),
+                        "network " + name + " exists outside this stack, and is used as it is; set external: true");
+            } else if (!differences.isEmpty()) {
+                diagnostics.note(
+                        network.origin(),
+                        "network " + name + " keeps its " + String.join(", ", differences)
+                                + ", because a network cannot change; rename it, or remove the stack first");
+            }
+        }
+        return steps;
+    }
+
+    private static List<String> differences(JsonView current, JsonView wanted) {
+        List<String> differences = new ArrayList<>();
+        for (String field : List.of("Driver", "Internal", "Attachable", "EnableIPv6", "Labels")) {
+            if (!current.at(field).equals(wanted.at(field))) {
+                differences.add(field);
+            }
+        }
+        // The cluster adds options and pools of its own.
+        if (!current.texts("Options")
+                .entrySet()
+                .containsAll(wanted.texts("Options").entrySet())) {
+            differences.add("Options");
+        }
+        if (!subnets(current).containsAll(subnets(wanted))) {
+            differences.add("Subnet");
+        }
+        return differences;
+    }
+
+    private static List<String> subnets(JsonView network) {
+        return network.list("IPAM", "Config").stream()
+                .map(pool -> pool.text("Subnet"))
+                .toList();
+    }
+}

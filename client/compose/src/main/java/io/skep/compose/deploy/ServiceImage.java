@@ -1,0 +1,44 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.common.ReferenceGrammar;
+import io.skep.compose.spec.ImagePlatforms;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** The image that a service runs, and the platforms that it has. Without platforms, any node may try it. */
+public record ServiceImage(String reference, List<Map<String, String>> platforms) {
+    static ServiceImage of(JsonView spec) {
+        return new ServiceImage(
+                spec.text(SpecEdits.TASK, SpecEdits.CONTAINER, "Image"),
+                spec.list(SpecEdits.TASK, "Placement", "Platforms").stream()
+                        .map(JsonView::texts)
+                        .toList());
+    }
+
+    /** Asks the image's registry, through the manager. */
+    static ServiceImage resolve(StackApi api, String image, String registryAuth) throws IOException {
+        JsonView found = api.send("GET", "/distribution/" + image + "/json", null, registryAuth);
+        return new ServiceImage(
+                image.contains("@") ? image : image + "@" + found.text("Descriptor", "digest"),
+                found.list("Platforms").stream()
+                        .filter(platform -> !platform.text("os").equals("unknown"))
+                        .map(platform -> ImagePlatforms.of(platform.text("os"), platform.text("architecture")))
+                        .distinct()
+                        .toList());
+    }
+
+    /** Returns a reference as Docker writes it into a spec: with a tag, and without the defaults of Docker Hub. */
+    static String familiar(String image) {
+        ReferenceGrammar.Parts parts = ReferenceGrammar.split(image);
+        String domain = parts.domain()
+                .filter(name -> !name.matches("(index\\.)?docker\\.io"))
+                .orElse("");
+        String name =
+                domain.isEmpty() ? parts.path().replaceFirst("^library/(?=[^/]+$)", "") : domain + "/" + parts.path();
+        return name
+                + parts.tag().map(tag -> ":" + tag).orElse(parts.digest().isPresent() ? "" : ":latest")
+                + parts.digest().map(digest -> "@" + digest).orElse("");
+    }
+}

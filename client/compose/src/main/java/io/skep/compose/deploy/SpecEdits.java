@@ -1,0 +1,79 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel.DataKind;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** Returns changed copies of service specs. */
+final class SpecEdits {
+    static final String TASK = "TaskTemplate";
+    static final String CONTAINER = "ContainerSpec";
+
+    private SpecEdits() {}
+
+    static Map<String, Object> with(Map<?, ?> object, Object value, String... path) {
+        Map<String, Object> copy = new LinkedHashMap<>();
+        object.forEach((name, field) -> copy.put(name.toString(), field));
+        Map<?, ?> inner = object.get(path[0]) instanceof Map<?, ?> map ? map : Map.of();
+        copy.put(path[0], path.length == 1 ? value : with(inner, value, Arrays.copyOfRange(path, 1, path.length)));
+        return copy;
+    }
+
+    /** Adds the IDs of secrets and configs, which a function finds by name. */
+    static Map<String, Object> withIds(Map<String, Object> spec, BiFunction<DataKind, String, String> ids) {
+        Map<String, Object> result = spec;
+        JsonView container = new JsonView(spec).at(TASK, CONTAINER);
+        for (DataKind kind : DataKind.values()) {
+            List<Object> references = new ArrayList<>();
+            for (JsonView reference : container.list(kind.field("s"))) {
+                references.add(with(
+                        reference.fields(), ids.apply(kind, reference.text(kind.field("Name"))), kind.field("ID")));
+            }
+            result = with(result, references, TASK, CONTAINER, kind.field("s"));
+        }
+        String credentials = container.text("Privileges", "CredentialSpec", "Config");
+        String id = credentials.isEmpty() ? "" : ids.apply(DataKind.CONFIG, credentials);
+        return id.isEmpty() ? result : with(result, id, TASK, CONTAINER, "Privileges", "CredentialSpec", "Config");
+    }
+
+    /**
+     * Keeps the deployed order of the lists that Docker's versions sort differently. Otherwise the first deployment
+     * after {@code docker stack deploy} could replace tasks for nothing.
+     */
+    static Map<String, Object> inDeployedOrder(Map<String, Object> spec, JsonView deployed) {
+        Map<String, Object> result = ordered(
+                spec,
+                deployed,
+                port -> List.of(port.at("TargetPort").value() + "", port.text("Protocol"), published(port))
+                        .toString(),
+                "EndpointSpec",
+                "Ports");
+        return ordered(result, deployed, JsonView::text, TASK, CONTAINER, "Hosts");
+    }
+
+    private static String published(JsonView port) {
+        return port.at("PublishedPort").value() instanceof Number number ? number.toString() : "0";
+    }
+
+    private static Map<String, Object> ordered(
+            Map<String, Object> spec, JsonView deployed, Function<JsonView, String> identity, String... path) {
+        Map<String, JsonView> wanted = new LinkedHashMap<>();
+        List<JsonView> items = new JsonView(spec).list(path);
+        items.forEach(item -> wanted.put(identity.apply(item), item));
+        List<Object> ordered = new ArrayList<>();
+        for (JsonView item : deployed.list(path)) {
+            JsonView same = wanted.remove(identity.apply(item));
+            if (same == null || same.value() == null) {
+                return spec;
+            }
+            ordered.add(same.value());
+        }
+        return ordered.isEmpty() || ordered.size() < items.size() ? spec : with(spec, ordered, path);
+    }
+}

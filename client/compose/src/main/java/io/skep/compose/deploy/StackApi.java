@@ -1,0 +1,167 @@
+package io.skep.compose.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.avaje.json.stream.BytesJsonWriter;
+import io.avaje.json.stream.JsonStream;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import io.skep.common.JsonView;
+import io.skep.http.ApiExchange;
+import io.skep.http.EngineConnection;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The API requests of one deployment, over one connection, because each new one starts a process. Not thread-safe. */
+public final class StackApi implements AutoCloseable {
+    private static final JsonStream JSON =
+            JsonStream.builder().serializeEmpty(true).serializeNulls(true).build();
+    private static final int RESPONSE_BYTES_MAX = 128 << 20;
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(3);
+
+    /** A connection may have been closed unnoticed during a longer pause, such as a build. */
+    private static final Duration IDLE_MAX = Duration.ofSeconds(5);
+
+    private final EngineConnection.Dialer dialer;
+    private @Nullable EngineConnection connection;
+    private long lastUseNanos;
+
+    /** Signals that the daemon responded with an error. */
+    static final class RejectedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        final int status;
+
+        private RejectedException(int status, String message) {
+            super(message);
+            this.status = status;
+        }
+    }
+
+    public StackApi(EngineConnection.Dialer dialer) {
+        this.dialer = dialer;
+    }
+
+    public JsonView get(String path) throws IOException {
+        return send("GET", path, null, "");
+    }
+
+    /** Returns an object, or an empty view if it does not exist. */
+    JsonView find(String path) throws IOException {
+        try {
+            return get(path);
+        } catch (RejectedException e) {
+            if (e.status != 404) {
+                throw e;
+            }
+            return new JsonView(null);
+        }
+    }
+
+    JsonView post(String path, Object body) throws IOException {
+        return send("POST", path, body, "");
+    }
+
+    /** @param registryAuth the header {@code X-Registry-Auth}, or empty */
+    JsonView send(String method, String path, @Nullable Object body, String registryAuth) throws IOException {
+        byte[] response = exchange(method, path, body, registryAuth, REQUEST_TIMEOUT);
+        return response.length == 0 ? new JsonView(null) : JsonView.read(response);
+    }
+
+    byte[] download(String path, Duration timeout) throws IOException {
+        return exchange("GET", path, null, "", timeout);
+    }
+
+    private byte[] exchange(String method, String path, @Nullable Object body, String registryAuth, Duration timeout)
+            throws IOException {
+        byte[] content = body == null ? new byte[0] : json(body).getBytes(UTF_8);
+        EngineConnection open = connect();
+        FullHttpRequest request = new DefaultFullHttpRequest(
+                HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(content));
+        request.headers()
+                .set(HttpHeaderNames.HOST, "engine")
+                .set(HttpHeaderNames.CONTENT_TYPE, "application/json")
+                .set(HttpHeaderNames.CONTENT_LENGTH, content.length);
+        if (!registryAuth.isEmpty()) {
+            request.headers().set("X-Registry-Auth", registryAuth);
+        }
+        CompletableFuture<Boolean> late =
+                new CompletableFuture<Boolean>().completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = late.thenAccept(isLate -> {
+            if (isLate) {
+                open.close();
+            }
+        });
+        boolean reusable = false;
+        try {
+            ApiExchange exchange = ApiExchange.send(open, request);
+            byte[] response = exchange.readBody(RESPONSE_BYTES_MAX);
+            reusable = exchange.isReusable();
+            if (exchange.status() >= 300) {
+                throw rejection(exchange.status(), response);
+            }
+            return response;
+        } finally {
+            request.release();
+            lastUseNanos = System.nanoTime();
+            if (!late.complete(false) || !reusable) {
+                close();
+            }
+        }
+    }
+
+    private EngineConnection connect() throws IOException {
+        if (connection == null || !connection.isOpen() || System.nanoTime() - lastUseNanos > IDLE_MAX.toNanos()) {
+            close();
+            connection = dialer.dial();
+        }
+        return connection;
+    }
+
+    private static RejectedException rejection(int status, byte[] response) {
+        String message;
+        try {
+            message = JsonView.read(response).text("message");
+        } catch (IOException e) {
+            message = "";
+        }
+        if (status == 404 && message.equals("page not found")) {
+            return new RejectedException(
+                    501,
+                    "the daemon does not support skep stack: it is not Skep, or an older version; upgrade it, or use docker stack deploy");
+        }
+        return new RejectedException(
+                status, message.isEmpty() ? "the daemon responded with status " + status : message);
+    }
+
+    public static String json(Object value) {
+        BytesJsonWriter writer = JSON.bufferedWriterAsBytes();
+        writer.jsonValue(value);
+        return new String(writer.result(), UTF_8);
+    }
+
+    static String encode(String text) {
+        return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+    }
+
+    static String filters(Map<String, ?> filters) {
+        return "?filters=" + encode(json(filters));
+    }
+
+    @Override
+    public void close() {
+        if (connection != null) {
+            connection.close();
+            connection = null;
+        }
+    }
+}

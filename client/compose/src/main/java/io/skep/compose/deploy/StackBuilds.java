@@ -1,0 +1,90 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.ImagePlatforms;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Builds a stack's images on the manager, and pushes them to the cluster registry if it is enabled. The docker CLI
+ * sends the context, so ignore files, secrets and SSH agents work as in {@code docker build}.
+ */
+public final class StackBuilds {
+    /** Runs the docker CLI against the same daemon. */
+    @FunctionalInterface
+    public interface DockerRunner {
+        /** Returns the exit code. */
+        int run(List<String> arguments, Map<String, String> environment, String input)
+                throws IOException, InterruptedException;
+    }
+
+    private final StackApi api;
+    private final DockerRunner docker;
+    private final Diagnostics diagnostics;
+    private final Consumer<String> progress;
+
+    public StackBuilds(StackApi api, DockerRunner docker, Diagnostics diagnostics, Consumer<String> progress) {
+        this.api = api;
+        this.docker = docker;
+        this.diagnostics = diagnostics;
+        this.progress = progress;
+    }
+
+    /** Returns the images by the name of their service. */
+    public Map<String, ServiceImage> build(StackModel stack) throws IOException, InterruptedException {
+        Map<String, ServiceImage> images = new HashMap<>();
+        JsonView registry = api.get("/skep/registry");
+        for (StackModel.Service service : stack.services()) {
+            StackModel.Build build = service.build();
+            if (build == null) {
+                continue;
+            }
+            // Without a host, nodes would look for the image on Docker Hub first.
+            String host = registry.flag("Enabled") ? "localhost:" + registry.number("Port") : "localhost";
+            String tag = service.image().startsWith(host + "/")
+                    ? ServiceImage.familiar(service.image())
+                    : host + "/" + build.repository() + ":latest";
+            progress.accept("Building the image of service " + service.name());
+            List<String> arguments = new ArrayList<>(List.of("build", "--tag=" + tag));
+            arguments.addAll(build.arguments());
+            require(service, "build", docker.run(arguments, build.environment(), build.dockerfile()));
+            if (registry.flag("Enabled")) {
+                require(service, "push", docker.run(List.of("push", "--quiet", tag), Map.of(), ""));
+                images.put(service.name(), ServiceImage.resolve(api, tag, ""));
+            } else {
+                images.put(service.name(), stored(tag, build));
+                diagnostics.note(
+                        service.origin().get("build"),
+                        "Skep nodes fetch the image from this manager; to replicate it, and keep it for a rollback, run: skep registry up");
+            }
+        }
+        return images;
+    }
+
+    private ServiceImage stored(String tag, StackModel.Build build) throws IOException {
+        JsonView image = api.get("/images/" + tag + "/json");
+        return new ServiceImage(
+                tag + "@" + image.text("Descriptor", "digest"),
+                build.platforms().isEmpty()
+                        ? List.of(ImagePlatforms.of(image.text("Os"), image.text("Architecture")))
+                        : build.platforms().stream()
+                                .map(ImagePlatforms::of)
+                                .distinct()
+                                .toList());
+    }
+
+    private void require(StackModel.Service service, String step, int exitCode) throws IOException {
+        if (exitCode != 0) {
+            diagnostics.error(
+                    service.origin().get("build"),
+                    "docker " + step + " failed with exit code " + exitCode + "; see its output above");
+            diagnostics.requireNoErrors();
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.skep.compose.deploy;
+
+import io.skep.compose.spec.StackModel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The steps that bring a stack in line with its files. A manager has accepted them in a dry run.
+ *
+ * @param removals the services to prune
+ * @param earlierTasks the IDs of the stack's tasks that were running or had ended before the deployment
+ */
+public record StackPlan(
+        String name,
+        List<StackChange> removals,
+        List<NetworkStep> networks,
+        List<DataStep> data,
+        List<ServiceStep> services,
+        Set<String> earlierTasks) {
+    record NetworkStep(StackModel.Network network, StackChange change) {}
+
+    /** @param id of the current version; empty for a new object */
+    record DataStep(StackModel.Data data, String id, boolean rotate, boolean relabel, StackChange change) {}
+
+    /**
+     * @param id empty for a new service
+     * @param spec complete but for the IDs of secrets and configs
+     */
+    record ServiceStep(String id, Map<String, Object> spec, String registryAuth, StackChange change) {}
+
+    public List<StackChange> changes() {
+        List<StackChange> changes = new ArrayList<>(removals);
+        networks.forEach(step -> changes.add(step.change()));
+        data.stream().filter(step -> !step.data().external()).forEach(step -> changes.add(step.change()));
+        services.forEach(step -> changes.add(step.change()));
+        return changes;
+    }
+}

@@ -1,0 +1,267 @@
+package io.skep.compose.deploy;
+
+import static io.skep.compose.deploy.SpecEdits.CONTAINER;
+import static io.skep.compose.deploy.SpecEdits.TASK;
+
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.StackChange.Action;
+import io.skep.compose.deploy.StackChange.Field;
+import io.skep.compose.deploy.StackPlan.DataStep;
+import io.skep.compose.deploy.StackPlan.NetworkStep;
+import io.skep.compose.deploy.StackPlan.ServiceStep;
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.StackModel;
+import io.skep.compose.spec.StackModel.DataKind;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Plans a deployment without changing the cluster. A manager runs the steps as a dry run, so the plan is checked by the
+ * same validation and access rules as the real requests, and the manager decides which tasks a change replaces.
+ */
+public final class StackPlanner {
+    private static final JsonView NOTHING = new JsonView(null);
+
+    /** Stands for content in the dry run. The sizes are checked already. */
+    private static final String ONE_BYTE = "AA==";
+
+    private final StackApi api;
+    private final StackModel stack;
+    private final DeployOptions options;
+    private final Diagnostics diagnostics;
+    private final ImageResolver images;
+
+    private record Candidate(
+            StackModel.Service service, JsonView deployed, Map<String, Object> spec, String registryAuth) {}
+
+    public StackPlanner(StackApi api, StackModel stack, DeployOptions options, Diagnostics diagnostics) {
+        this.api = api;
+        this.stack = stack;
+        this.options = options;
+        this.diagnostics = diagnostics;
+        this.images = new ImageResolver(api, options, diagnostics);
+    }
+
+    /** Plans as if each build gave the image that is deployed now. */
+    public StackPlan planBeforeBuilds() throws IOException {
+        return plan(Map.of(), true);
+    }
+
+    /**
+     * Plans with these built images, by the name of their service. Other services with a build use their {@code image},
+     * or keep the deployed one.
+     *
+     * @throws io.skep.compose.file.ComposeException if the cluster would reject a step
+     */
+    public StackPlan plan(Map<String, ServiceImage> built) throws IOException {
+        return plan(built, false);
+    }
+
+    private StackPlan plan(Map<String, ServiceImage> built, boolean beforeBuilds) throws IOException {
+        Map<String, DeployedService> deployed = DeployedService.list(api, stack.name());
+        List<StackChange> removals = removals(deployed.keySet());
+        List<NetworkStep> networks = NetworkPlanner.plan(api, stack, diagnostics);
+        DataPlanner dataPlanner = new DataPlanner(api, stack.name(), diagnostics);
+        Map<String, DataStep> data = new LinkedHashMap<>();
+        for (StackModel.Data object : stack.data()) {
+            data.put(object.kind().word() + " " + object.name(), dataPlanner.plan(object));
+        }
+        List<Candidate> candidates = new ArrayList<>();
+        for (StackModel.Service service : stack.services()) {
+            DeployedService current = deployed.get(service.name());
+            JsonView now = current == null ? NOTHING : current.service();
+            ServiceImage image = built.get(service.name());
+            candidates.add(
+                    candidate(service, now, image != null ? image : image(service, now.at("Spec"), beforeBuilds)));
+        }
+        diagnostics.requireNoErrors();
+
+        List<JsonView> results = dryRun(removals, networks, data, candidates);
+        List<ServiceStep> services = new ArrayList<>();
+        for (int i = 0; i < candidates.size(); i++) {
+            Candidate candidate = candidates.get(i);
+            DeployedService current = deployed.get(candidate.service().name());
+            services.add(current == null ? creation(candidate) : update(candidate, current, results.get(i), data));
+        }
+        Set<String> earlierTasks = deployed.values().stream()
+                .flatMap(service -> service.tasks().stream())
+                .filter(task -> DeployedService.hasEnded(task)
+                        || DeployedService.state(task).equals("running"))
+                .map(task -> task.text("ID"))
+                .collect(Collectors.toSet());
+        return new StackPlan(stack.name(), removals, networks, List.copyOf(data.values()), services, earlierTasks);
+    }
+
+    private List<StackChange> removals(Set<String> deployed) {
+        Set<String> wanted =
+                stack.services().stream().map(StackModel.Service::name).collect(Collectors.toSet());
+        List<String> orphans = deployed.stream()
+                .filter(name ->
+                        !wanted.contains(name) && !stack.inactiveServices().contains(name))
+                .sorted()
+                .toList();
+        if (!options.prune() && !orphans.isEmpty()) {
+            diagnostics.note(
+                    stack.origin(),
+                    "the stack also has " + String.join(", ", orphans)
+                            + ", which the files lack; --prune removes such services");
+        }
+        return options.prune()
+                ? orphans.stream()
+                        .map(name -> new StackChange("service", name, Action.REMOVE))
+                        .toList()
+                : List.of();
+    }
+
+    private ServiceImage image(StackModel.Service service, JsonView deployed, boolean beforeBuilds) throws IOException {
+        StackModel.Build build = service.build();
+        if (build == null || (!beforeBuilds && !service.image().isEmpty())) {
+            return images.resolve(service, deployed);
+        }
+        if (deployed.value() != null) {
+            return ServiceImage.of(deployed);
+        }
+        if (!beforeBuilds) {
+            diagnostics.error(
+                    service.origin().get("build"),
+                    "the image has to be built first; run skep stack deploy without --no-build, or set image");
+        }
+        return new ServiceImage("localhost/" + build.repository() + ":latest", List.of());
+    }
+
+    private Candidate candidate(StackModel.Service service, JsonView deployed, ServiceImage image) throws IOException {
+        JsonView wanted = new JsonView(service.spec());
+        JsonView current = deployed.at("Spec");
+        if (current.value() != null && !DeployedService.mode(current).equals(DeployedService.mode(wanted))) {
+            diagnostics.error(
+                    service.origin(),
+                    "a service cannot change its mode from " + DeployedService.mode(current) + " to "
+                            + DeployedService.mode(wanted) + "; remove it first: docker service rm " + service.name());
+        }
+        String named = service.image().isEmpty() ? image.reference().split("@", 2)[0] : service.image();
+        Map<String, Object> spec = SpecEdits.with(service.spec(), named, "Labels", StackModel.IMAGE);
+        spec = SpecEdits.with(spec, image.reference(), TASK, CONTAINER, "Image");
+        spec = SpecEdits.with(spec, current.number(TASK, "ForceUpdate"), TASK, "ForceUpdate");
+        if (wanted.list(TASK, "Placement", "Platforms").isEmpty()) {
+            spec = SpecEdits.with(spec, image.platforms(), TASK, "Placement", "Platforms");
+        }
+        return new Candidate(
+                service,
+                deployed,
+                SpecEdits.inDeployedOrder(spec, current),
+                options.logins().headerFor(image.reference()));
+    }
+
+    /** Returns one result for each service. */
+    private List<JsonView> dryRun(
+            List<StackChange> removals,
+            List<NetworkStep> networks,
+            Map<String, DataStep> data,
+            List<Candidate> candidates)
+            throws IOException {
+        Map<String, Object> request = new HashMap<>();
+        Map<String, ComposeNode> origins = new HashMap<>();
+        request.put("RemoveServices", removals.stream().map(StackChange::name).toList());
+        request.put(
+                "Networks",
+                networks.stream()
+                        .filter(step -> step.change().action() == Action.CREATE)
+                        .map(step -> step.network().spec())
+                        .toList());
+        for (DataKind kind : DataKind.values()) {
+            request.put(
+                    kind.field("s"),
+                    data.values().stream()
+                            .filter(step ->
+                                    step.data().kind() == kind && step.id().isEmpty())
+                            .map(step -> SpecEdits.with(step.data().spec(), ONE_BYTE, "Data"))
+                            .toList());
+        }
+        request.put(
+                "Services",
+                candidates.stream()
+                        .map(each -> Map.of(
+                                "ID", each.deployed().text("ID"),
+                                "Spec",
+                                        SpecEdits.withIds(
+                                                each.spec(),
+                                                (kind, name) ->
+                                                        step(data, kind, name).id()),
+                                "RegistryAuth", each.registryAuth()))
+                        .toList());
+        networks.forEach(step ->
+                origins.put("network " + step.network().name(), step.network().origin()));
+        data.forEach((key, step) -> origins.put(key, step.data().origin()));
+        stack.services().forEach(service -> origins.put("service " + service.name(), service.origin()));
+
+        JsonView response = api.post("/skep/stacks/check", request);
+        for (JsonView error : response.list("Errors")) {
+            String object = error.text("Kind") + " " + error.text("Name");
+            diagnostics.error(
+                    origins.getOrDefault(object, stack.origin()),
+                    "the cluster rejects " + object + ": " + error.text("Message"));
+        }
+        diagnostics.requireNoErrors();
+        return response.list("Services");
+    }
+
+    private static DataStep step(Map<String, DataStep> data, DataKind kind, String name) {
+        return Objects.requireNonNull(data.get(kind.word() + " " + name), name);
+    }
+
+    private static ServiceStep creation(Candidate candidate) {
+        List<Field> fields =
+                List.of(new Field("Image", "", new JsonView(candidate.spec()).text(TASK, CONTAINER, "Image")));
+        StackChange change = new StackChange("service", candidate.service().name(), Action.CREATE, fields, List.of());
+        return new ServiceStep("", candidate.spec(), candidate.registryAuth(), change);
+    }
+
+    private static ServiceStep update(
+            Candidate candidate, DeployedService current, JsonView result, Map<String, DataStep> data) {
+        Map<String, Object> spec = candidate.spec();
+        List<Field> fields =
+                new ArrayList<>(SpecDiff.between(result.at("Service", "PreviousSpec"), result.at("Service", "Spec")));
+        if (fields.isEmpty() && result.flag("Changed")) {
+            fields.add(new Field(candidate.registryAuth().isEmpty() ? "Labels" : "RegistryAuth", "", "new value"));
+        }
+        boolean replacesAll = false;
+        for (DataKind kind : DataKind.values()) {
+            for (JsonView reference : new JsonView(spec).list(TASK, CONTAINER, kind.field("s"))) {
+                String name = reference.text(kind.field("Name"));
+                if (step(data, kind, name).rotate()) {
+                    fields.add(new Field(kind.field("s") + "." + name, "", "new version"));
+                    replacesAll = true;
+                }
+            }
+        }
+        // Deploying again is how a user retries, after fixing a cause outside the files.
+        if (fields.isEmpty() && current.updateState().endsWith("paused")) {
+            fields.add(new Field("UpdateStatus", current.updateState(), "updating"));
+        } else if (fields.isEmpty() && current.hasGivenUp()) {
+            fields.add(new Field("Tasks", "failed", "started again"));
+            spec = SpecEdits.with(spec, current.spec().number(TASK, "ForceUpdate") + 1, TASK, "ForceUpdate");
+            replacesAll = true;
+        }
+        List<String> restarted = fields.isEmpty()
+                ? List.of()
+                : result.list(replacesAll ? "Tasks" : "ReplacedTasks").stream()
+                        .map(JsonView::text)
+                        .toList();
+        Action action = fields.isEmpty() ? Action.UNCHANGED : Action.UPDATE;
+        if (action == Action.UPDATE
+                && current.isJob()
+                && new JsonView(spec).text("Labels", "io.skep.schedule").isBlank()) {
+            fields.add(new Field("Job", "", "runs again"));
+        }
+        StackChange change = new StackChange("service", candidate.service().name(), action, fields, restarted);
+        return new ServiceStep(candidate.deployed().text("ID"), spec, candidate.registryAuth(), change);
+    }
+}

@@ -1,0 +1,341 @@
+package io.skep.compose.file;
+
+import io.skep.compose.file.Diagnostic.Severity;
+import io.skep.yaml.YamlException;
+import io.skep.yaml.YamlPosition;
+import io.skep.yaml.YamlValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Combines the files of a project: variables, overrides, {@code include}, {@code extends} and profiles. */
+public final class ComposeLoader {
+    private static final int DEPTH_MAX = 16;
+    private static final String PROJECT_NAME = "COMPOSE_PROJECT_NAME";
+
+    private final ComposeInput input;
+    private final ProjectFiles files;
+    private final Diagnostics diagnostics;
+    private final LoadBudget budget = new LoadBudget();
+
+    /** The includes and extended services that are being resolved, outermost first. */
+    private final List<String> open = new ArrayList<>();
+
+    private ComposeLoader(ComposeInput input, Diagnostics diagnostics) {
+        this.input = input;
+        this.files = input.files();
+        this.diagnostics = diagnostics;
+    }
+
+    /**
+     * Reads a project. Whether a cluster supports its keys is not checked yet.
+     *
+     * @throws ComposeException if a file is missing or invalid
+     */
+    public static ComposeProject load(ComposeInput input, Diagnostics diagnostics) throws ComposeException {
+        try {
+            ComposeProject project = new ComposeLoader(input, diagnostics).load();
+            diagnostics.requireNoErrors();
+            return project;
+        } catch (YamlException e) {
+            diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
+            throw new ComposeException(diagnostics.all());
+        }
+    }
+
+    private ComposeProject load() throws YamlException {
+        YamlPosition start = new YamlPosition(input.sources().getFirst().name(), 1);
+        ComposeNode origin = new ComposeNode(ComposeKey.ROOT, "", start, null);
+        Map<String, String> variables = variables(
+                input.variableFiles().isEmpty() ? dotEnv(origin, ".") : input.variableFiles(), input.environment());
+        String name = name(variables);
+        if (!name.matches("[A-Za-z0-9][A-Za-z0-9_-]*")) {
+            throw start.error("invalid stack name \"" + name + "\": expected letters, digits, - and _");
+        }
+        variables.put(PROJECT_NAME, name);
+        ComposeNode root = read(input.sources(), ".", variables);
+
+        Set<String> profiles = new HashSet<>(input.profiles());
+        if (profiles.isEmpty()) {
+            profiles.addAll(List.of(
+                    variables.getOrDefault("COMPOSE_PROFILES", "").strip().split("\\s*,\\s*", -1)));
+        }
+        Map<String, ComposeNode> active = new LinkedHashMap<>();
+        Map<String, ComposeNode> inactive = new LinkedHashMap<>();
+        for (Map.Entry<String, ComposeNode> entry :
+                root.get("services").members().entrySet()) {
+            ComposeNode service = entry.getValue();
+            List<String> needed = service.get("profiles").texts();
+            if (needed.isEmpty() || profiles.contains("*") || needed.stream().anyMatch(profiles::contains)) {
+                active.put(entry.getKey(), completed(service.without("profiles"), variables));
+            } else {
+                inactive.put(entry.getKey(), service);
+            }
+        }
+        active.replaceAll((_, service) -> withoutOptional(service, active.keySet()));
+        root = root.with("services", root.get("services").withValue(active));
+        return new ComposeProject(name, withoutUnused(root, active, inactive), inactive.keySet(), variables, files);
+    }
+
+    private String name(Map<String, String> variables) throws YamlException {
+        String name = input.name().isEmpty() ? variables.getOrDefault(PROJECT_NAME, "") : input.name();
+        for (ComposeSource source : input.sources().reversed()) {
+            YamlValue given = name.isEmpty() ? ComposeFileReader.parse(source).get("name") : null;
+            if (given != null) {
+                try {
+                    name = Interpolation.expand(given.asText("name"), variables::get, _ -> {});
+                } catch (IllegalArgumentException e) {
+                    throw given.position().error(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        return !name.isEmpty()
+                ? name
+                : files.absolute(".")
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll(".*[/\\\\]|[^a-z0-9_-]", "")
+                        .replaceAll("^[_-]+", "");
+    }
+
+    private List<ComposeSource> dotEnv(ComposeNode origin, String directory) throws YamlException {
+        String path = ProjectPaths.resolve(directory, ".env");
+        // Python projects call their virtual environment that.
+        return files.kind(path).isFile() ? sources(origin, List.of(path)) : List.of();
+    }
+
+    private Map<String, String> variables(List<ComposeSource> sources, Map<String, String> environment)
+            throws YamlException {
+        Map<String, String> variables = new HashMap<>();
+        for (ComposeSource source : sources) {
+            variables.putAll(
+                    new DotEnv(source, name -> environment.getOrDefault(name, variables.get(name)), diagnostics, budget)
+                            .parse(false));
+        }
+        variables.putAll(environment);
+        return variables;
+    }
+
+    /** Reads files, and reports at the key that names them those that cannot be read. */
+    private List<ComposeSource> sources(ComposeNode origin, List<String> paths) throws YamlException {
+        List<ComposeSource> sources = new ArrayList<>();
+        for (String path : paths) {
+            if (ProjectPaths.isRemote(path)) {
+                diagnostics.error(origin, "remote files are not supported; download " + path + " and name the copy");
+                continue;
+            }
+            budget.spendFile(origin.position(), 0);
+            try {
+                sources.add(new ComposeSource(files.describe(path), files.read(path)));
+            } catch (IOException e) {
+                diagnostics.error(origin, String.valueOf(e.getMessage()));
+                continue;
+            }
+            budget.spend(origin.position(), sources.getLast().content().length);
+        }
+        return sources;
+    }
+
+    private ComposeNode read(List<ComposeSource> sources, String directory, Map<String, String> variables)
+            throws YamlException {
+        ComposeNode merged = new ComposeNode(
+                ComposeKey.ROOT, "", new YamlPosition(sources.getFirst().name(), 1), null);
+        for (ComposeSource source : sources) {
+            ComposeNode file = reader(directory, variables).read(source);
+            for (ComposeNode include : file.get("include").items()) {
+                merged = ComposeMerge.merge(merged, included(include, variables));
+            }
+            Map<String, ComposeNode> extendedFiles = new HashMap<>();
+            Map<String, ComposeNode> services =
+                    new LinkedHashMap<>(file.get("services").allMembers());
+            for (Map.Entry<String, ComposeNode> service : services.entrySet()) {
+                service.setValue(extended(file, service.getValue(), variables, extendedFiles));
+            }
+            merged = ComposeMerge.merge(
+                    merged,
+                    file.without("include")
+                            .with("services", file.get("services").withValue(services)));
+        }
+        Map<String, ComposeNode> services = merged.get("services").members();
+        services.replaceAll((_, service) -> withContext(service, directory));
+        return merged.with("services", merged.get("services").withValue(services));
+    }
+
+    /** The default has to wait until the files are merged, or it would override an earlier file's context. */
+    private static ComposeNode withContext(ComposeNode service, String directory) {
+        ComposeNode build = service.get("build");
+        return !build.isPresent() || build.get("context").isPresent()
+                ? service
+                : service.with(
+                        "build", build.with("context", build.get("context").withValue(directory)));
+    }
+
+    private ComposeFileReader reader(String directory, Map<String, String> variables) {
+        return new ComposeFileReader(directory, variables, input.ignoredKeys(), diagnostics, budget);
+    }
+
+    private ComposeNode included(ComposeNode include, Map<String, String> variables) throws YamlException {
+        List<String> paths = include.get("path").texts();
+        List<ComposeSource> sources = sources(include, paths);
+        if (paths.isEmpty()) {
+            diagnostics.error(include.get("path"), "the key is missing");
+        }
+        if (sources.isEmpty() || sources.size() < paths.size()) {
+            return new ComposeNode(ComposeKey.ROOT, "", include.position(), Map.of());
+        }
+        ComposeNode given = include.get("project_directory");
+        String directory = given.isPresent() ? given.text() : files.directoryOf(paths.getFirst());
+        ComposeNode variableFiles = include.get("env_file");
+        List<ComposeSource> own =
+                variableFiles.isSet() ? sources(variableFiles, variableFiles.texts()) : dotEnv(include, directory);
+        enter(include, sources.getFirst().name());
+        ComposeNode project = read(sources, directory, own.isEmpty() ? variables : variables(own, variables));
+        open.removeLast();
+        budget.spend(include.position(), project);
+        return project;
+    }
+
+    private ComposeNode extended(
+            ComposeNode file, ComposeNode service, Map<String, String> variables, Map<String, ComposeNode> cache)
+            throws YamlException {
+        ComposeNode reference = service.get("extends");
+        if (!reference.isPresent()) {
+            return service;
+        }
+        ComposeNode baseFile = file;
+        String path = reference.get("file").text();
+        if (!path.isEmpty()) {
+            if (!cache.containsKey(path)) {
+                for (ComposeSource source : sources(reference.get("file"), List.of(path))) {
+                    cache.put(path, reader(files.directoryOf(path), variables).read(source));
+                }
+            }
+            baseFile = cache.get(path);
+            if (baseFile == null) {
+                return service.without("extends");
+            }
+        }
+        String name = reference.get("service").text();
+        ComposeNode base = baseFile.get("services").get(name);
+        if (!base.isPresent()) {
+            diagnostics.error(reference, baseFile.position().file() + " has no service \"" + name + "\"");
+            return service.without("extends");
+        }
+        enter(reference, "service " + name + " of " + baseFile.position().file());
+        base = extended(baseFile, base, variables, cache);
+        open.removeLast();
+        budget.spend(reference.position(), base);
+        return ComposeMerge.merge(base, service.without("extends"));
+    }
+
+    private void enter(ComposeNode origin, String name) throws YamlException {
+        boolean cycle = open.contains(name);
+        open.add(name);
+        if (cycle) {
+            throw origin.position().error(origin.path() + " forms a cycle: " + String.join(" -> ", open));
+        }
+        if (open.size() > DEPTH_MAX) {
+            throw origin.position().error("include and extends are nested deeper than " + DEPTH_MAX + " levels");
+        }
+    }
+
+    /** Moves the content of {@code env_file} and {@code label_file} into the service. */
+    private ComposeNode completed(ComposeNode service, Map<String, String> variables) throws YamlException {
+        ComposeNode environment = service.get("environment");
+        Map<String, ComposeNode> fromFiles = new LinkedHashMap<>();
+        Function<String, @Nullable String> known = name -> {
+            ComposeNode own = environment.get(name).or(fromFiles.getOrDefault(name, environment.get(name)));
+            return variables.getOrDefault(name, own.isPresent() ? own.text() : null);
+        };
+        for (ComposeNode file : service.get("env_file").items()) {
+            String path = file.get("path").text();
+            boolean optional =
+                    file.get("required").isPresent() && !file.get("required").flag();
+            if (!optional || files.kind(path) != ProjectFiles.Kind.MISSING) {
+                readPairs(file, path, file.get("format").isPresent(), known, fromFiles);
+            }
+        }
+        Map<String, ComposeNode> labels = new LinkedHashMap<>();
+        for (ComposeNode file : service.get("label_file").items()) {
+            readPairs(file, file.text(), false, variables::get, labels);
+        }
+        return withDefaults(withDefaults(service, "environment", fromFiles), "labels", labels)
+                .without("env_file")
+                .without("label_file");
+    }
+
+    private void readPairs(
+            ComposeNode origin,
+            String path,
+            boolean raw,
+            Function<String, @Nullable String> variables,
+            Map<String, ComposeNode> into)
+            throws YamlException {
+        for (ComposeSource source : sources(origin, List.of(path))) {
+            new DotEnv(source, variables, diagnostics, budget)
+                    .parse(raw)
+                    .forEach((name, value) ->
+                            into.put(name, new ComposeNode(ComposeKey.ITEM, origin.path(), origin.position(), value)));
+        }
+    }
+
+    private static ComposeNode withDefaults(ComposeNode service, String key, Map<String, ComposeNode> defaults) {
+        if (defaults.isEmpty()) {
+            return service;
+        }
+        Map<String, ComposeNode> pairs = new LinkedHashMap<>(defaults);
+        pairs.putAll(service.get(key).members());
+        return service.with(key, service.get(key).withValue(pairs));
+    }
+
+    private ComposeNode withoutOptional(ComposeNode service, Set<String> active) {
+        ComposeNode all = service.get("depends_on");
+        Map<String, ComposeNode> kept = all.members();
+        all.members().forEach((name, dependency) -> {
+            if (!active.contains(name)
+                    && dependency.get("required").isPresent()
+                    && !dependency.get("required").flag()) {
+                diagnostics.note(dependency, "this optional dependency is not part of the stack");
+                kept.remove(name);
+            }
+        });
+        return all.isPresent() ? service.with("depends_on", all.withValue(kept)) : service;
+    }
+
+    /** Like Docker, this keeps the secrets and configs that no service at all uses. */
+    private static ComposeNode withoutUnused(
+            ComposeNode root, Map<String, ComposeNode> active, Map<String, ComposeNode> inactive) {
+        ComposeNode result = root;
+        for (String section : List.of("networks", "volumes", "secrets", "configs")) {
+            Set<String> used = references(section, active);
+            Set<String> usedByInactive = references(section, inactive);
+            boolean keepUnused = section.equals("secrets") || section.equals("configs");
+            Map<String, ComposeNode> kept = root.get(section).members();
+            kept.keySet().removeIf(name -> !used.contains(name) && (!keepUnused || usedByInactive.contains(name)));
+            result = result.with(section, root.get(section).withValue(kept));
+        }
+        return result;
+    }
+
+    private static Set<String> references(String section, Map<String, ComposeNode> services) {
+        Set<String> names = new HashSet<>();
+        for (ComposeNode service : services.values()) {
+            names.addAll(service.get(section).members().keySet());
+            Stream.of(service, service.get("build"))
+                    .flatMap(user -> user.get(section).items().stream())
+                    .forEach(reference -> names.add(reference.get("source").text()));
+            if (section.equals("networks") && !service.get(section).isSet()) {
+                names.add("default");
+            }
+        }
+        return names;
+    }
+}

@@ -1,0 +1,42 @@
+package io.skep.compose.file;
+
+import io.skep.yaml.YamlWriter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The merged Compose files of a stack, without {@code include}, {@code extends}, variable files and inactive services.
+ * Relative paths start at the project directory.
+ *
+ * @param inactiveServices the services whose profiles are not active
+ */
+public record ComposeProject(
+        String name,
+        ComposeNode root,
+        Set<String> inactiveServices,
+        Map<String, String> variables,
+        ProjectFiles files) {
+    public Map<String, ComposeNode> services() {
+        return root.get("services").members();
+    }
+
+    /** Returns the project as plain values, with dollar signs escaped. */
+    public Map<String, @Nullable Object> document() {
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        document.put("name", name);
+        for (String section : List.of("services", "networks", "volumes", "secrets", "configs", "models")) {
+            if (root.get(section).isSet()) {
+                document.put(section, root.get(section).plain(text -> text.replace("$", "$$")));
+            }
+        }
+        return document;
+    }
+
+    /** Returns one Compose file that deploys the same stack from the project directory. */
+    public String toYaml() {
+        return YamlWriter.write(document());
+    }
+}

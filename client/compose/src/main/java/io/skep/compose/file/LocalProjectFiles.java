@@ -1,0 +1,93 @@
+package io.skep.compose.file;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The files of this computer. */
+public final class LocalProjectFiles implements ProjectFiles {
+    private final Path directory;
+
+    public LocalProjectFiles(Path directory) {
+        this.directory = directory;
+    }
+
+    @Override
+    public Kind kind(String path) {
+        try {
+            Path file = directory.resolve(path);
+            if (Files.isDirectory(file)) {
+                return isEmpty(file) ? Kind.EMPTY_DIRECTORY : Kind.DIRECTORY;
+            }
+            if (Files.isRegularFile(file)) {
+                return isExecutable(file) ? Kind.EXECUTABLE : Kind.FILE;
+            }
+            return Files.exists(file) ? Kind.OTHER : Kind.MISSING;
+        } catch (InvalidPathException e) {
+            return Kind.MISSING;
+        }
+    }
+
+    private static boolean isEmpty(Path directory) {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.findAny().isEmpty();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Windows has no such permission, and calls every file executable. */
+    private static boolean isExecutable(Path file) {
+        try {
+            return Files.getPosixFilePermissions(file).contains(PosixFilePermission.OWNER_EXECUTE);
+        } catch (IOException | UnsupportedOperationException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public byte[] read(String path) throws IOException {
+        try (InputStream in = Files.newInputStream(directory.resolve(path))) {
+            return in.readNBytes(ComposeSource.BYTES_MAX + 1);
+        } catch (NoSuchFileException | InvalidPathException e) {
+            throw new IOException(describe(path) + " does not exist", e);
+        } catch (IOException e) {
+            String cause = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+            throw new IOException("failed to read " + describe(path) + ": " + cause, e);
+        }
+    }
+
+    @Override
+    public String describe(String path) {
+        try {
+            return directory.resolve(path).normalize().toString();
+        } catch (InvalidPathException e) {
+            return path;
+        }
+    }
+
+    @Override
+    public String absolute(String path) {
+        try {
+            return directory.resolve(path).toAbsolutePath().normalize().toString();
+        } catch (InvalidPathException e) {
+            return path;
+        }
+    }
+
+    @Override
+    public String directoryOf(String path) {
+        Path project = Path.of(absolute("."));
+        Path parent = Objects.requireNonNullElse(Path.of(absolute(path)).getParent(), project);
+        return Objects.equals(parent.getRoot(), project.getRoot())
+                ? ProjectPaths.resolve(".", project.relativize(parent).toString())
+                : parent.toString();
+    }
+}

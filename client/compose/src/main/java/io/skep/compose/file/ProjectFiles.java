@@ -1,0 +1,38 @@
+package io.skep.compose.file;
+
+import java.io.IOException;
+
+/** The files that a Compose file may refer to. Paths are absolute, or relative to the project directory. */
+public interface ProjectFiles {
+    enum Kind {
+        MISSING,
+        FILE,
+        EXECUTABLE,
+        EMPTY_DIRECTORY,
+        DIRECTORY,
+        /** A device, socket or pipe. */
+        OTHER;
+
+        public boolean isFile() {
+            return this == FILE || this == EXECUTABLE;
+        }
+    }
+
+    Kind kind(String path);
+
+    /**
+     * Reads at most one byte more than {@link ComposeSource#BYTES_MAX}.
+     *
+     * @throws IOException with a message that names the file and the cause
+     */
+    byte[] read(String path) throws IOException;
+
+    /** Returns the name of a file in messages. */
+    String describe(String path);
+
+    /** Returns the absolute path, for a bind mount or a build. */
+    String absolute(String path);
+
+    /** Returns the directory that contains a file, relative to the project directory if possible. */
+    String directoryOf(String path);
+}

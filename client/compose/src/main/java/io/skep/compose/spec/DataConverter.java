@@ -1,0 +1,184 @@
+package io.skep.compose.spec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.ProjectFiles;
+import io.skep.compose.spec.StackModel.Data;
+import io.skep.compose.spec.StackModel.DataKind;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Converts the references of services to secrets and configs, and collects those objects with their content. */
+final class DataConverter {
+    private static final int SECRET_BYTES_MAX = 511_999;
+    private static final int CONFIG_BYTES_MAX = 1_023_999;
+    private static final int TOTAL_BYTES_MAX = 64 << 20;
+    private static final long READABLE = 0444;
+    private static final long EXECUTABLE = 0555;
+
+    private final StackScope scope;
+    private final Map<String, Data> objects = new TreeMap<>();
+    private long totalBytes;
+
+    DataConverter(StackScope scope) {
+        this.scope = scope;
+    }
+
+    /** Returns the objects. As with Docker, these include the unused ones, but not the secrets of builds. */
+    List<Data> objects() {
+        Set<String> ofBuilds = new HashSet<>();
+        for (ComposeNode service : scope.project().services().values()) {
+            service.get("build")
+                    .get("secrets")
+                    .items()
+                    .forEach(each -> ofBuilds.add(each.get("source").text()));
+        }
+        for (DataKind kind : DataKind.values()) {
+            scope.project().root().get(kind.plural()).members().forEach((key, object) -> {
+                if (objects.containsKey(kind + " " + scope.name(kind.plural(), key))
+                        || object.get("external").flag()
+                        || (kind == DataKind.SECRET && ofBuilds.contains(key))) {
+                    return;
+                }
+                if (object.get("file").isSet()
+                        && scope.project()
+                                .files()
+                                .kind(object.get("file").text())
+                                .isFile()) {
+                    add(kind, key, object);
+                } else {
+                    scope.diagnostics().note(object, "no service uses it, so it is not created");
+                }
+            });
+        }
+        return List.copyOf(objects.values());
+    }
+
+    /** @param extra references that do not come from the service's list */
+    List<Map<String, Object>> references(DataKind kind, ComposeNode service, List<Map<String, Object>> extra) {
+        List<Map<String, Object>> references = new ArrayList<>();
+        for (ComposeNode reference : service.get(kind.plural()).items()) {
+            if (scope.require(reference.get("source"))) {
+                ComposeNode mode = reference.get("mode");
+                references.add(reference(
+                        kind,
+                        use(kind, reference.get("source")),
+                        (reference.get("target").isSet() ? reference.get("target") : reference.get("source")).text(),
+                        reference.get("uid").text(),
+                        reference.get("gid").text(),
+                        mode.isPresent() ? mode.number() : READABLE));
+            }
+        }
+        references.addAll(extra);
+        references.sort(Comparator.comparing(reference -> String.valueOf(reference.get(kind.field("Name")))));
+        return references;
+    }
+
+    /** Adds the object that a value names, and returns its name in the cluster. */
+    String use(DataKind kind, ComposeNode reference) {
+        ComposeNode object = scope.declared(kind.plural(), reference.text(), reference);
+        if (object.isPresent()) {
+            add(kind, reference.text(), object);
+        }
+        return scope.name(kind.plural(), reference.text());
+    }
+
+    /** Adds a config for a bind-mounted file, and returns the reference to it. */
+    Map<String, Object> useFile(String name, ComposeNode source, String target) {
+        if (!objects.containsKey(DataKind.CONFIG + " " + name)) {
+            put(DataKind.CONFIG, name, source, read(source, CONFIG_BYTES_MAX));
+        }
+        boolean executable = scope.project().files().kind(source.text()) == ProjectFiles.Kind.EXECUTABLE;
+        return reference(DataKind.CONFIG, name, target, "", "", executable ? EXECUTABLE : READABLE);
+    }
+
+    private static Map<String, Object> reference(
+            DataKind kind, String name, String target, String uid, String gid, long mode) {
+        SpecFields file = new SpecFields()
+                .put("Name", target)
+                .put("UID", uid.isEmpty() ? "0" : uid)
+                .put("GID", gid.isEmpty() ? "0" : gid)
+                .put("Mode", mode);
+        return new SpecFields()
+                .object("File", file)
+                .put(kind.field("Name"), name)
+                .toMap();
+    }
+
+    private void add(DataKind kind, String key, ComposeNode object) {
+        String name = scope.name(kind.plural(), key);
+        Data known = objects.get(kind + " " + name);
+        if (known != null) {
+            if (!known.origin().path().equals(object.path())
+                    && !(known.external() && object.get("external").flag())) {
+                scope.diagnostics().error(object, known.origin().path() + " also has the name " + name);
+            }
+        } else if (scope.isExternal(object)) {
+            objects.put(kind + " " + name, new Data(kind, name, object, true, Map.of()));
+        } else {
+            put(kind, name, object, content(kind, object));
+        }
+    }
+
+    private void put(DataKind kind, String name, ComposeNode origin, byte[] content) {
+        SpecFields spec = new SpecFields()
+                .put("Name", name)
+                .put("Labels", scope.labels(origin.get("labels")))
+                .put("Data", Base64.getEncoder().encodeToString(content))
+                .objectUnlessEmpty("Templating", new SpecFields().copy("Name", origin.get("template_driver")));
+        objects.put(kind + " " + name, new Data(kind, name, origin, false, spec.toMap()));
+    }
+
+    private byte[] content(DataKind kind, ComposeNode object) {
+        int bytesMax = kind == DataKind.SECRET ? SECRET_BYTES_MAX : CONFIG_BYTES_MAX;
+        ComposeNode variable = object.get("environment");
+        if (Stream.of("file", "environment", "content")
+                        .filter(key -> object.get(key).isPresent())
+                        .count()
+                != 1) {
+            if (!object.get("driver").isSet()) {
+                scope.diagnostics()
+                        .error(
+                                object,
+                                "expected exactly one of file, environment"
+                                        + (kind == DataKind.CONFIG ? ", content" : "") + " and external");
+            }
+            return new byte[0];
+        }
+        if (object.get("file").isPresent()) {
+            return read(object.get("file"), bytesMax);
+        }
+        ComposeNode origin = variable.or(object.get("content"));
+        byte[] content = (variable.isPresent()
+                        ? scope.project().variables().getOrDefault(variable.text(), "")
+                        : origin.text())
+                .getBytes(UTF_8);
+        if (content.length == 0 && variable.isPresent()) {
+            scope.diagnostics().error(origin, "the variable " + variable.text() + " is not set, or empty");
+        } else if (content.length == 0 || content.length > bytesMax) {
+            scope.diagnostics().error(origin, "expected 1 to " + bytesMax + " bytes, not " + content.length);
+        }
+        return counted(origin, content);
+    }
+
+    private byte[] read(ComposeNode file, int bytesMax) {
+        return totalBytes > TOTAL_BYTES_MAX ? new byte[0] : counted(file, scope.read(file, file.text(), bytesMax));
+    }
+
+    private byte[] counted(ComposeNode origin, byte[] content) {
+        totalBytes += content.length;
+        if (totalBytes > TOTAL_BYTES_MAX) {
+            scope.diagnostics().error(origin, "the stack's secrets and configs exceed the limit of 64 MiB");
+            return new byte[0];
+        }
+        return content;
+    }
+}

@@ -1,0 +1,11 @@
+package io.skep.compose.spec;
+
+/** What becomes of a bind mount whose source is relative to the Compose file, and so not on the nodes. */
+public enum RelativeBinds {
+    /** A file becomes a config, and a directory is an error. */
+    CONFIG,
+    /** A file becomes a config, and a directory a pinned volume. */
+    VOLUME,
+    /** Both are mounted from the same absolute path on the node, as by {@code docker stack deploy}. */
+    HOST
+}

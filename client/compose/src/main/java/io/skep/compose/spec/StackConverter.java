@@ -1,0 +1,57 @@
+package io.skep.compose.spec;
+
+import io.skep.compose.file.ComposeException;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.KeyTreatments;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Converts a project to the objects that {@code docker stack deploy} creates, and honours the keys that it drops. */
+public final class StackConverter {
+    private StackConverter() {}
+
+    /**
+     * Converts a project.
+     *
+     * @throws ComposeException with every key that prevents the deployment
+     */
+    public static StackModel convert(ComposeProject project, RelativeBinds binds, Diagnostics diagnostics)
+            throws ComposeException {
+        KeyTreatments.report(project.root(), diagnostics);
+        if (project.services().isEmpty()) {
+            diagnostics.error(
+                    project.root().get("services"),
+                    project.inactiveServices().isEmpty()
+                            ? "the stack has no services"
+                            : "all services have profiles; choose one with --profile");
+        }
+        StackScope scope = new StackScope(project, diagnostics);
+        ComposeDependencies dependencies = new ComposeDependencies(scope);
+        NetworkConverter networks = new NetworkConverter(scope);
+        DataConverter data = new DataConverter(scope);
+        ServiceConverter converter =
+                new ServiceConverter(scope, dependencies, networks, data, new MountConverter(scope, binds, data));
+        List<StackModel.Service> services = new ArrayList<>();
+        Set<String> names = new HashSet<>();
+        for (String key : dependencies.order()) {
+            StackModel.Service service = converter.convert(key);
+            if (!names.add(service.name())) {
+                diagnostics.error(service.origin(), "another service also gets the name " + service.name());
+            }
+            services.add(service);
+        }
+        StackModel model = new StackModel(
+                project.name(),
+                project.root().get("services"),
+                networks.networks(),
+                data.objects(),
+                services,
+                project.inactiveServices().stream().map(scope::serviceName).collect(Collectors.toSet()));
+        diagnostics.requireNoErrors();
+        return model;
+    }
+}

@@ -1,0 +1,17 @@
+package io.skep.manager;
+
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+import io.skep.wire.CommandResult;
+
+/** Runs commands on a private copy of the state, each seeing the effects of the earlier ones. Not thread-safe. */
+public interface DryRun {
+    ClusterState state();
+
+    /**
+     * Authorizes, validates and applies a command. No control loop runs, so tasks stay as they are.
+     *
+     * @throws io.skep.control.model.CommandException as the leader would
+     */
+    CommandResult execute(Command command);
+}

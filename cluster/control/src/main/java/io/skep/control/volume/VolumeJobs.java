@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.SharedVolumeTerms;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
@@ -25,6 +26,8 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -186,8 +189,17 @@ public final class VolumeJobs {
                         .setRepository(settings.getRepository())
                         .setClusterId(cluster.getId())
                         .setDowntimeLimitSeconds(settings.getDowntimeLimitSeconds())
-                        .putAllLabels(volume.getLabelsMap()))
+                        .putAllLabels(labels(volume)))
                 .build();
+    }
+
+    /** The label makes a node use the shared directory. The record lacks it if the services mount only the name. */
+    private static Map<String, String> labels(VolumeRecord volume) {
+        Map<String, String> labels = new TreeMap<>(volume.getLabelsMap());
+        if (SharedVolumeRules.isShared(volume)) {
+            labels.put(SharedVolumeTerms.LABEL, SharedVolumeTerms.SHARED);
+        }
+        return labels;
     }
 
     /** Applies the report of an active job's node. */

@@ -7,6 +7,7 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Command;
@@ -94,6 +95,22 @@ final class VolumeJobsTest {
         assertThat(volume().getLastBackup().getSnapshot()).isEqualTo(SNAPSHOT);
         assertThat(VolumeOperations.ofNode(cluster.state(), "a")).isEmpty();
         assertThat(cluster.running(DB)).containsExactly(task);
+    }
+
+    @Test
+    void aRestoreLabelsASharedVolumeWhoseRecordHasNoLabel() {
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder()
+                        .setName("pooled")
+                        .setUid("uid")
+                        .setGeneration(1)
+                        .setKind(VolumeRecord.Kind.SHARED)
+                        .build()));
+
+        run(restore("pooled", "b"));
+
+        assertThat(operation("b").getJob().getLabelsMap()).containsEntry("io.skep.volume", "shared");
     }
 
     @Test

@@ -240,7 +240,17 @@ public final class Restic implements AutoCloseable {
         if (new String(help, StandardCharsets.UTF_8).contains("--sparse")) {
             arguments.add("--sparse");
         }
-        run(TRANSFER_TIMEOUT, arguments);
+        try {
+            var _ = executeOnce(TRANSFER_TIMEOUT, arguments, Restic::discard);
+        } catch (ResticException e) {
+            if (!e.isLocked()) {
+                throw e;
+            }
+            // The lock of a host that was lost while it pruned lasts for 30 minutes. If a prune does run, it can make
+            // the restore fail, but cannot corrupt it.
+            arguments.add("--no-lock");
+            run(TRANSFER_TIMEOUT, arguments);
+        }
         try (Stream<Path> entries = Files.list(target)) {
             List<Path> found = entries.limit(2).toList();
             if (found.size() != 1 || !Files.isDirectory(found.getFirst(), LinkOption.NOFOLLOW_LINKS)) {
@@ -280,7 +290,11 @@ public final class Restic implements AutoCloseable {
     }
 
     private void run(Duration timeout, List<String> arguments) throws IOException, InterruptedException {
-        var _ = execute(timeout, arguments, in -> in.transferTo(OutputStream.nullOutputStream()));
+        var _ = execute(timeout, arguments, Restic::discard);
+    }
+
+    private static long discard(InputStream in) throws IOException {
+        return in.transferTo(OutputStream.nullOutputStream());
     }
 
     private @Nullable Object query(Duration timeout, String... arguments) throws IOException, InterruptedException {
@@ -302,14 +316,17 @@ public final class Restic implements AutoCloseable {
 
     private <T> T execute(Duration timeout, List<String> arguments, ResticProcess.Output<T> output)
             throws IOException, InterruptedException {
-        return retryWhileLocked(timeout, left -> {
-            ResticProcess process = process();
-            T result = process.run(command(arguments), left, output);
-            if (process.exitCode() != 0) {
-                throw process.failure();
-            }
-            return result;
-        });
+        return retryWhileLocked(timeout, left -> executeOnce(left, arguments, output));
+    }
+
+    private <T> T executeOnce(Duration timeout, List<String> arguments, ResticProcess.Output<T> output)
+            throws IOException, InterruptedException {
+        ResticProcess process = process();
+        T result = process.run(command(arguments), timeout, output);
+        if (process.exitCode() != 0) {
+            throw process.failure();
+        }
+        return result;
     }
 
     private interface Attempt<T> {

@@ -21,6 +21,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -141,6 +142,37 @@ final class ResticTest {
             assertThat(restic.snapshots()).isEmpty();
         } finally {
             new ProcessBuilder("umount", file).start().waitFor();
+        }
+    }
+
+    @Test
+    @Timeout(value = 110, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void restoresDespiteAnExclusiveLock() throws Exception {
+        Path data = Files.createDirectories(root.resolve("volume/_data"));
+        Files.writeString(data.resolve("db"), "rows");
+        Path pipe = root.resolve("pipe");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        try (Restic restic = new Restic(localRepository(), directories())) {
+            String snapshot = restic.backUp(data, "one", "volume=a", TIMEOUT).snapshot();
+            // It locks the repository, and then waits for the new password.
+            ProcessBuilder command = new ProcessBuilder(
+                    "restic",
+                    "--no-cache",
+                    "--repo=" + root + "/repository",
+                    "key",
+                    "passwd",
+                    "--new-password-file=" + pipe);
+            command.environment().put("RESTIC_PASSWORD", PASSWORD);
+            Process holder = command.start();
+            try (var _ = Files.newOutputStream(pipe)) {
+                assertThat(root.resolve("repository/locks")).isNotEmptyDirectory();
+
+                assertThat(restic.restore(snapshot, root.resolve("restored")).resolve("db"))
+                        .hasContent("rows");
+            } finally {
+                holder.destroyForcibly().waitFor();
+            }
         }
     }
 

@@ -51,6 +51,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -75,6 +76,9 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
 
     /** When set, every read and write is refused with it. */
     public volatile @Nullable CommandException failure;
+
+    /** Whether calls to nodes wait until they are interrupted. */
+    public volatile boolean nodeCallsBlock;
 
     /** What a log subscription gets, and the warning at its end. */
     final List<SubscribeLogsMessage> logs = new CopyOnWriteArrayList<>();
@@ -298,7 +302,10 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
 
     /** No node here has containers, as with stock engines. */
     @Override
-    public BlockingClientCall<NodeRequest, NodeAnswer> callNode(NodeRequest first) {
+    public BlockingClientCall<NodeRequest, NodeAnswer> callNode(NodeRequest first) throws InterruptedException {
+        if (nodeCallsBlock) {
+            new CountDownLatch(1).await();
+        }
         throw new CommandException(CommandException.Code.NOT_FOUND, "node " + first.getNodeId() + " does not listen");
     }
 

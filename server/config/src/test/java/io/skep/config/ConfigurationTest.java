@@ -709,6 +709,7 @@ class ConfigurationTest {
                 "{\"hosts\": [\"unix://a\"]}  | 1:12: hosts: \"unix://a\": expected an absolute socket path, such as unix:///run/skep.sock",
                 "{\"hosts\": [\"tcp://a:99999\"]} | 1:12: hosts: \"tcp://a:99999\": expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535",
                 "{\"hosts\": [\"tcp://::1:2375\"]} | 1:12: hosts: \"tcp://::1:2375\": expected HOST:PORT, with an IPv6 address in brackets and a port up to 65535",
+                "{\"metrics-containers\": true} | 1:24: metrics-containers requires metrics-addr; set that too",
                 "{\"metrics-addr\": \"localhost\"} | 1:18: metrics-addr: \"localhost\": expected HOST:PORT",
                 "{\"node-generic-resources\": [\"a=1\",\"a=b\"]} | 1:35: node-generic-resources: \"a=b\": duplicate resource \"a\"; only named resources may be repeated",
                 "{\"default-address-pools\": [{\"base\": \"10.0.0.0\", \"size\": 24}]} | 1:28: default-address-pools: \"base=10.0.0.0,size=24\": invalid base \"10.0.0.0\": expected CIDR notation, such as 10.10.0.0/16",

@@ -420,6 +420,24 @@ class SkepdTest {
                 .containsPattern("swarm_manager_state_version [1-9]");
     }
 
+    @Test
+    void expiringApiCertificateIsANodeCondition() throws Exception {
+        int port = freePort();
+        TestProcess skepd = ready(start(
+                "-H=tcp://127.0.0.1:" + freePort(),
+                "--metrics-addr=127.0.0.1:" + port,
+                "--tlsverify",
+                tls("tlscacert", "ca.pem"),
+                tls("tlscert", "cert.pem"),
+                tls("tlskey", "key.pem")));
+
+        assertThat(skepd.await("node condition certificate: the API server"))
+                .contains("expires on", "skep certs renew");
+        assertThat(metrics(port))
+                .containsPattern("skep_host_conditions\\{type=\"certificate\"} [12]")
+                .containsPattern("skep_api_certificate_expiry_timestamp_seconds\\{certificate=\"server\"} \\d{10}");
+    }
+
     private static String metrics(int port) throws IOException {
         try (InputStream page =
                 URI.create("http://127.0.0.1:" + port + "/metrics").toURL().openStream()) {

@@ -1,0 +1,146 @@
+package io.skep.api.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.skep.api.ApiServerTest;
+import io.skep.api.FakeCluster;
+import io.skep.api.FakeNode;
+import io.skep.api.Routes;
+import io.skep.api.http.Reply;
+import io.skep.api.system.EventBuffer;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.node.SwarmNode.LocalState;
+import io.skep.node.SwarmNode.Status;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+class StatusEndpointsTest {
+    @TempDir
+    Path folder;
+
+    private final FakeNode node = new FakeNode();
+    private final FakeCluster cluster =
+            FakeCluster.start(RootCertificateAuthority.create(Instant.now()).certificatePem());
+
+    @BeforeEach
+    void manage() {
+        node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
+        // The fake nodes' addresses are in the ingress subnet, which is a condition.
+        cluster.submit(transaction -> List.copyOf(transaction.state().nodes().values())
+                .forEach(each -> {
+                    Node.Builder moved = each.toBuilder();
+                    moved.getStatusBuilder().setAddr("192.168.1.11");
+                    transaction.put(Kind.NODE, moved.build());
+                }));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    private String get(String path) {
+        Reply reply = Routes.of(ApiServerTest.engine(folder), node, new EventBuffer(), null)
+                .handle("GET", path, EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
+        return ((Reply.Buffered) reply).body().toStringUtf8().replace('"', '\'');
+    }
+
+    private void addNode(String name, Consumer<Node.Builder> edit) {
+        Node.Builder added = Node.newBuilder().setId(name + "-id");
+        added.getStatusBuilder().setState(NodeStatus.State.READY);
+        added.getDescriptionBuilder().setHostname(name).setFeatureLevel(FeatureLevel.CURRENT);
+        added.getDescriptionBuilder().getEngineBuilder().putLabels(NodeCapabilities.LABEL, "1");
+        edit.accept(added);
+        cluster.submit(transaction -> transaction.put(Kind.NODE, added.build()));
+    }
+
+    @Test
+    void healthyClusterHasNoFindingsAndNeedsNoLinearizableRead() {
+        cluster.failure = new CommandException(CommandException.Code.UNAVAILABLE, "no leader");
+
+        assertThat(get("/skep/status"))
+                .isEqualTo("{'Healthy':true,'Node':'board1','Quorum':{'Available':true,'Leader':'board1','Managers':1,"
+                        + "'Reachable':1,'Required':1},'Nodes':{'Total':2,'Ready':2},"
+                        + "'Services':{'Total':0,'Healthy':0},'Findings':[],'More':0}");
+    }
+
+    @Test
+    void reportsConditionsAndOverdueBackupsWithTheirFixes() {
+        addNode(
+                "elm",
+                elm -> elm.getDescriptionBuilder()
+                        .addConditionsBuilder()
+                        .setType("disk_full")
+                        .setMessage("the disk is full")
+                        .setFix("free space\ndocker image prune"));
+        cluster.submit(transaction -> {
+            Cluster.Builder changed = Objects.requireNonNull(transaction.state().cluster()).toBuilder();
+            changed.getBackupsBuilder().getSettingsBuilder().setIntervalSeconds(3600);
+            transaction.put(Kind.CLUSTER, changed.build());
+        });
+
+        assertThat(get("/skep/status"))
+                .containsSubsequence(
+                        "'Healthy':false",
+                        "'Severity':'critical','Kind':'condition','ObjectType':'node','ID':'elm-id','Name':'elm'",
+                        "{'Text':'free space','Command':'docker image prune'}",
+                        "'Kind':'backup'",
+                        "the backup of the cluster state is overdue",
+                        "'Command':'skep backup run'");
+    }
+
+    @Test
+    void countsTheFindingsBeyondTheLimit() {
+        for (int i = 0; i < 130; i++) {
+            addNode("n" + i, down -> down.getStatusBuilder().setState(NodeStatus.State.DOWN));
+        }
+
+        assertThat(get("/skep/status")).endsWith("'More':30}");
+    }
+
+    @Test
+    void nodeThatIsNoManagerReportsOnItself() {
+        node.cluster = null;
+        assertThat(get("/skep/status")).contains("'Healthy':true").doesNotContain("Quorum");
+
+        node.status = new Status(LocalState.LOCKED, "", "", false, "", List.of());
+        assertThat(get("/skep/status")).contains("'Healthy':false", "'Command':'docker swarm unlock'");
+    }
+
+    /** The calls never return, so asking the nodes one after another would take 100 s. */
+    @Test
+    @Timeout(60)
+    void usageSaysWhyANodeHasNoneAndDoesNotWaitForSilentNodes() {
+        cluster.nodeCallsBlock = true;
+        addNode("down", down -> down.getStatusBuilder().setState(NodeStatus.State.DOWN));
+        addNode("older", older -> older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.REPORTED));
+        addNode("winbox", docker -> docker.getDescriptionBuilder().clearEngine());
+        for (int i = 0; i < 50; i++) {
+            addNode("silent" + i, _ -> {});
+        }
+
+        assertThat(get("/skep/usage"))
+                .contains(
+                        "'down','Error':'is down'",
+                        "'older','Error':'runs an older Skep version",
+                        "'winbox','Error':'runs Docker Engine",
+                        "'silent49','Error':'is not responding'");
+    }
+}

@@ -402,6 +402,7 @@ final class ReplayTest {
                             DiscreteGenericResource.newBuilder().setKind("gpu").setValue(random.nextInt(3))));
             task.addVolumes(VolumeAttachment.newBuilder().setId("volume " + random.nextInt(2)));
         }
+        task.setHeld(random.nextBoolean());
         for (int i = random.nextInt(3); i > 0; i--) {
             task.addVolumeClaims(VolumeClaim.newBuilder()
                     .setName("volume-" + random.nextInt(NAMES))

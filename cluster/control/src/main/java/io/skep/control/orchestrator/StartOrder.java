@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only services with unassigned tasks are tracked, so the loop does nothing in a cluster without dependencies.
  */
 public final class StartOrder implements Loop {
-    /** How long after its creation a task waits for an optional dependency. */
+    /** How long a service waits for an optional dependency. A new leader waits again. */
     public static final Duration OPTIONAL_WAIT = Duration.ofMinutes(1);
 
     /** How often a dependency is checked again whose node has not confirmed it; that causes no event. */
@@ -49,6 +49,11 @@ public final class StartOrder implements Loop {
 
     /** The inverse of {@link #waiting}. */
     private final Map<String, Set<String>> dependents = new HashMap<>();
+
+    /**
+     * When services stop waiting for an optional dependency. Kept until that is met, so later tasks do not wait again.
+     */
+    private final Map<String, Instant> optionalUntil = new HashMap<>();
 
     private final SequencedSet<String> toCheck = new LinkedHashSet<>();
     private final Deadlines rechecks = new Deadlines();
@@ -97,6 +102,8 @@ public final class StartOrder implements Loop {
             Service service = transaction.state().services().get(id);
             if (service != null) {
                 check(transaction, now, service);
+            } else {
+                optionalUntil.remove(id);
             }
         }
     }
@@ -115,7 +122,7 @@ public final class StartOrder implements Loop {
                 .filter(task ->
                         TaskStates.isDesired(task) && task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE)
                 .toList();
-        if (unassigned.isEmpty()) {
+        if (unassigned.isEmpty() && !optionalUntil.containsKey(service.getId())) {
             return;
         }
         boolean ordered = !Dependency.of(service).isEmpty();
@@ -126,7 +133,7 @@ public final class StartOrder implements Loop {
             }
             return current;
         });
-        Obstacle obstacle = dependencies.obstacle(service);
+        String reason = reasonToWait(service, dependencies.obstacle(service), now);
         waiting.put(service.getId(), dependencies.consulted());
         for (String consulted : dependencies.consulted()) {
             dependents.computeIfAbsent(consulted, _ -> new LinkedHashSet<>()).add(service.getId());
@@ -137,7 +144,7 @@ public final class StartOrder implements Loop {
                 return;
             }
             if (task.getStatus().getState() == TaskState.PENDING) {
-                holdOrRelease(transaction, now, task, obstacle, ordered);
+                holdOrRelease(transaction, now, task, reason, ordered);
             } else if (ordered && !task.getHeld()) {
                 // It was created before the service had dependencies, and is not allocated yet.
                 transaction.put(Kind.TASK, task.toBuilder().setHeld(true).build());
@@ -145,16 +152,23 @@ public final class StartOrder implements Loop {
         }
     }
 
-    private void holdOrRelease(
-            Transaction transaction, Instant now, Task task, @Nullable Obstacle obstacle, boolean ordered) {
-        Instant optionalUntil = TaskStates.createdAt(task).plus(OPTIONAL_WAIT);
-        String reason = "";
-        if (obstacle != null && obstacle.required()) {
-            reason = obstacle.text();
-        } else if (obstacle != null && optionalUntil.isAfter(now)) {
-            reason = obstacle.text();
-            rechecks.putIfEarlier(task.getServiceId(), optionalUntil);
+    /** Returns the status of the service's tasks while they must wait, or the empty string. */
+    private String reasonToWait(Service service, @Nullable Obstacle obstacle, Instant now) {
+        if (obstacle == null) {
+            optionalUntil.remove(service.getId());
+            return "";
         }
+        if (!obstacle.required()) {
+            Instant until = optionalUntil.computeIfAbsent(service.getId(), _ -> now.plus(OPTIONAL_WAIT));
+            if (!until.isAfter(now)) {
+                return "";
+            }
+            rechecks.putIfEarlier(service.getId(), until);
+        }
+        return obstacle.text();
+    }
+
+    private static void holdOrRelease(Transaction transaction, Instant now, Task task, String reason, boolean ordered) {
         boolean held = !reason.isEmpty() || (ordered && task.getDesiredState() == TaskState.READY);
         if (held != task.getHeld() || (held && !reason.equals(task.getStatus().getErr()))) {
             Task.Builder changed = task.toBuilder().setHeld(held);

@@ -11,14 +11,19 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.GlobalJob;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Registry;
+import io.skep.wire.RunJob;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateNodeRequest;
 import io.skep.wire.UpdateRegistry;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +69,19 @@ class FeatureGateTest {
         return Command.newBuilder()
                 .setUpdateRegistry(UpdateRegistry.newBuilder()
                         .setSettings(Registry.newBuilder().setEnabled(enabled).setPort(5000)));
+    }
+
+    @Test
+    void schedulesAndStartOrderNeedAllManagers() {
+        Map.of("io.skep.schedule", "@daily", "io.skep.depends-on", "db").forEach((label, value) -> {
+            ServiceSpec.Builder spec = ControlFixtures.spec("job", 1).setGlobalJob(GlobalJob.getDefaultInstance());
+            spec.getAnnotationsBuilder().putLabels(label, value);
+            assertThatThrownBy(() -> leader.run(Command.newBuilder()
+                            .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec))))
+                    .hasMessageContaining("the label " + label + " needs feature level 4 on all managers");
+        });
+        assertThatThrownBy(() -> leader.run(Command.newBuilder().setRunJob(RunJob.getDefaultInstance())))
+                .hasMessageContaining("skep job run needs feature level 4 on all managers");
     }
 
     private Command.Builder promote(String id) {

@@ -224,6 +224,10 @@ class StartOrderTest {
         assertThat(state("web")).isEqualTo(TaskState.PENDING);
         cluster.advanceWithoutAgents(Duration.ofSeconds(1));
         assertThat(state("web")).isEqualTo(TaskState.ASSIGNED);
+
+        report("web", TaskState.FAILED);
+        cluster.advanceWithoutAgents(RESTART_DELAY);
+        assertThat(state("web")).as("a later task does not wait again").isEqualTo(TaskState.ASSIGNED);
     }
 
     @Test

@@ -32,8 +32,10 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +107,16 @@ final class CheckedTaskManager implements InspectableTaskRunner {
                             || (stored != null && stored.getState() == TaskState.STARTING),
                     "did not recover running task " + each.task.getId());
         }
+    }
+
+    @Override
+    public List<String> unconfirmedTasks() {
+        return manager.unconfirmedTasks();
+    }
+
+    @Override
+    public void confirmTasks(Runnable onChange) {
+        manager.confirmTasks(onChange);
     }
 
     @Override
@@ -287,6 +299,14 @@ final class CheckedTaskManager implements InspectableTaskRunner {
                     new SimulatedController(world, engine, leases, process, random, task, () -> dependencies);
             controllers.put(task.getId(), made);
             return made;
+        }
+
+        @Override
+        public CompletableFuture<Set<String>> findRunning(Set<String> taskIds) {
+            return CompletableFuture.completedFuture(engine.running().stream()
+                    .map(container -> container.task.getId())
+                    .filter(taskIds::contains)
+                    .collect(Collectors.toSet()));
         }
 
         @Override

@@ -6,6 +6,7 @@ import io.skep.simulation.invariants.AllocationRules;
 import io.skep.simulation.invariants.HistoryRules;
 import io.skep.simulation.invariants.Invariants;
 import io.skep.simulation.invariants.PendingTaskCheck;
+import io.skep.simulation.invariants.ScheduleRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
@@ -182,6 +183,9 @@ final class ConvergenceCheck {
         boolean restarts = !service.getSpec().getTask().hasRestart()
                 || (service.getSpec().getTask().getRestart().getCondition() == RestartCondition.ANY
                         && service.getSpec().getTask().getRestart().getMaxAttempts() == 0);
+        if (ScheduleRules.isScheduled(service)) {
+            return ScheduleRules.missing(state, service, pending);
+        }
         if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
             return pending ? null : job(state, service, name);
         }

@@ -14,6 +14,8 @@ import java.util.Random;
 final class FaultInjector {
     private static final List<Moment> MOMENTS = List.of(Moment.values());
     private static final long SECOND = 1_000_000_000L;
+    private static final long YEARS = 3 * 365 * 86_400 * SECOND;
+    private static final long[] CLOCK_ERRORS = {YEARS, -YEARS, 25 * SECOND, -25 * SECOND};
     private static final long UNTIL_DOWN_NANOS = 7 * SECOND;
 
     private final SimulatedCluster world;
@@ -179,6 +181,21 @@ final class FaultInjector {
                 }
             }
             case LOSE_WRITER -> loseWriter(action, random);
+            case POWER_CUT -> {
+                log(action, "all nodes");
+                cutPower(random);
+            }
+            case WRONG_CLOCK -> {
+                long error = CLOCK_ERRORS[random.nextInt(CLOCK_ERRORS.length)];
+                for (SimulatedNode each : nodes) {
+                    SimulatedNode.ManagerProcess manager = each.manager();
+                    if (manager != null && manager.consensus == world.quorum().leader()) {
+                        log(action, each + " by " + error / SECOND + " s for " + seconds(duration));
+                        each.host.wallOffsetNanos += error;
+                        later(duration, () -> each.host.wallOffsetNanos -= error);
+                    }
+                }
+            }
             case ROTATE_KEYS -> {
                 log(action, "all clocks advance by " + KeyRules.ROTATION_PERIOD.toHours() + " h");
                 nodes.forEach(each -> each.host.wallOffsetNanos += KeyRules.ROTATION_PERIOD.toNanos());
@@ -211,6 +228,27 @@ final class FaultInjector {
                 && world.invariants().state().tasksOfNode(nodeId).stream()
                         .anyMatch(task -> TaskPredicates.is(task, TaskState.RUNNING)
                                 && !VolumePredicates.writtenShared(task).isEmpty());
+    }
+
+    /** Most nodes are back before they count as down, so the state keeps saying that their tasks run. */
+    private void cutPower(Random random) {
+        for (SimulatedNode each : world.nodes()) {
+            String nodeId = each.nodeId;
+            if (nodeId == null || each.isDown()) {
+                continue;
+            }
+            // Only a task manager reports which of its tasks it has lost.
+            if (world.mix().taskManagers) {
+                world.invariants()
+                        .startOrder()
+                        .onPowerCut(
+                                world.invariants().running(nodeId),
+                                world.quorum().lastTerm());
+            }
+            long away = random.nextLong(each.manager() == null ? 12 * SECOND : 2 * SECOND);
+            each.crash(true);
+            later(away, each::restart);
+        }
     }
 
     private boolean runsJob(SimulatedNode machine) {

@@ -196,6 +196,8 @@ final class LeakCheck {
                         && event.after() instanceof Task after
                         && TaskPredicates.is(after, TaskState.NEW)
                         && TaskPredicates.isWanted(after)))
+                // A new leader holds pending tasks until it has heard from the nodes of their dependencies.
+                .filter(event -> !(event.before() != null && event.after() instanceof Task after && after.getHeld()))
                 .findFirst()
                 .orElse(null);
         if (first != null) {

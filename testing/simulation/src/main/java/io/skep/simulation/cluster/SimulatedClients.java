@@ -6,11 +6,13 @@ import io.skep.control.command.CommandAuthorizer;
 import io.skep.control.model.CommandException;
 import io.skep.simulation.environment.VirtualTime;
 import io.skep.simulation.invariants.RequestRules;
+import io.skep.simulation.invariants.ScheduleRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.simulation.workload.AccessWorkload;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.simulation.workload.SpecVariations;
+import io.skep.simulation.workload.StartWorkload;
 import io.skep.simulation.workload.VolumeWorkload;
 import io.skep.simulation.workload.WorkloadMix;
 import io.skep.store.ClusterState;
@@ -160,6 +162,9 @@ final class SimulatedClients {
                     world.plan().hasSharedVolumes(),
                     random);
         }
+        if (world.plan().hasStartLabels()) {
+            StartWorkload.vary(command, manager.store.state(), random);
+        }
         // A separate random source, so that identities do not change the rest of the run.
         Random people = new Random(~action.seed());
         if (haveNames && action.kind() != Action.Kind.CHANGE_RULES && people.nextInt(4) > 0) {
@@ -177,6 +182,25 @@ final class SimulatedClients {
                     authorizeAndExecute(other, request, action.kind().name() + " again");
                 }
             });
+        }
+    }
+
+    /** Lets the cluster converge: stops each schedule, but only once the leader has caught up with it. */
+    void endSchedules() {
+        for (SimulatedNode.ManagerProcess manager : world.runningManagers()) {
+            if (manager.consensus != world.quorum().leader()) {
+                continue;
+            }
+            for (Service job : SpecGenerator.sorted(manager.store.state(), Kind.SERVICE)) {
+                if (ScheduleRules.isFiring(job) && ScheduleRules.hasCaughtUp(job, manager.process.instant())) {
+                    Command.Builder command = update(
+                            job,
+                            spec -> spec.getAnnotationsBuilder()
+                                    .putLabels(StartWorkload.SCHEDULE, StartWorkload.DORMANT));
+                    command.setRequestId("end" + world.time().nanos() + "-" + job.getId());
+                    authorizeAndExecute(manager, command.build(), "END_SCHEDULE");
+                }
+            }
         }
     }
 
@@ -374,6 +398,7 @@ final class SimulatedClients {
                                 spec -> spec.getTaskBuilder()
                                         .setForceUpdate(spec.getTask().getForceUpdate() + 1));
             }
+            case RUN_JOB -> StartWorkload.runJob(state, random);
             case UPDATE_SERVICE -> service == null ? null : update(service, spec -> specs.change(spec, state, random));
             case SCALE_SERVICE ->
                 service == null || !service.getSpec().hasReplicated()

@@ -388,6 +388,7 @@ public final class SimulatedCluster {
         Set<String> settled = Set.of();
         while (verdict.first() == null && time.nanos() < end) {
             runUntil(time.nanos() + CONVERGENCE_CHECK_NANOS);
+            operators.endSchedules();
             String now = convergence.missing();
             if (now == null) {
                 Set<String> tasks = convergence.liveTasks();

@@ -159,6 +159,11 @@ public final class SimulatedQuorum {
         }
     }
 
+    /** Returns the term of the last election. */
+    public long lastTerm() {
+        return lastTerm;
+    }
+
     /** Returns the term in which a committed entry was proposed. */
     public long termOf(long index) {
         return history.get((int) index - 1).term();

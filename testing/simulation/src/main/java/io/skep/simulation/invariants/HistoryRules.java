@@ -31,7 +31,7 @@ public final class HistoryRules {
     static void check(
             ViolationRecorder verdict, CommittedChange change, Service service, List<CommittedChange.OfTask> tasks) {
         for (CommittedChange.OfTask each : tasks) {
-            if (each.after() == null && !change.rolledBack(service)) {
+            if (each.after() == null && !change.rolledBack(service) && !ScheduleRules.isScheduled(service)) {
                 String wrong = wrongRemoval(change, service, each.task());
                 if (wrong != null) {
                     throw verdict.violation(RULE, Invariants.describe(each.task()) + " is removed " + wrong);
@@ -92,7 +92,7 @@ public final class HistoryRules {
 
     /** Returns what is kept too long at rest, or null. */
     public static @Nullable String missing(ClusterState state, Service service) {
-        long limit = limit(state, service);
+        long limit = ScheduleRules.isScheduled(service) ? -1 : limit(state, service);
         for (List<Task> slot : TaskPredicates.slots(state, service).values()) {
             Instant newest = slot.stream()
                     .map(TaskPredicates::createdAt)

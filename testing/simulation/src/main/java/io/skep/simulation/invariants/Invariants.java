@@ -13,6 +13,7 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentsMessage;
+import io.skep.wire.Command;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.Endpoint;
 import io.skep.wire.LogEntry;
@@ -91,6 +92,8 @@ public final class Invariants {
     private final SpreadRules spread;
     private final FailingNodeRules failingNodes;
     private final KeyRules keys;
+    private final ScheduleRules schedules;
+    private final StartOrderRules startOrder;
     private final VolumeRules volumes;
     private final LongUnaryOperator termOfEntry;
     private int commits;
@@ -110,6 +113,8 @@ public final class Invariants {
         this.spread = new SpreadRules(verdict);
         this.failingNodes = new FailingNodeRules(verdict);
         this.keys = new KeyRules(verdict);
+        this.schedules = new ScheduleRules(verdict);
+        this.startOrder = new StartOrderRules(verdict);
         this.verdict = verdict;
         this.trace = trace;
         this.time = time;
@@ -124,6 +129,10 @@ public final class Invariants {
 
     public SlotRules slots() {
         return slots;
+    }
+
+    public StartOrderRules startOrder() {
+        return startOrder;
     }
 
     public CallerRules callers() {
@@ -187,7 +196,8 @@ public final class Invariants {
         CommittedChange change =
                 CommittedChange.of(commit, TaskPredicates.instant(logged.getAt()), termOfEntry.applyAsLong(index));
         callers.committed(logged, commit);
-        volumes.committed(change, requests.committed(logged, change));
+        List<Command> commands = requests.committed(logged, change);
+        volumes.committed(change, commands);
         checkEvents(commit);
         allocations.check(change);
         keys.check(change);
@@ -198,6 +208,8 @@ public final class Invariants {
                         .allMatch(event -> event.after() != null
                                 && (!(event.after() instanceof Task task) || TaskPredicates.isLive(task))));
         change.forEachService((service, tasks) -> {
+            schedules.check(change, service, tasks, commands);
+            startOrder.check(change, service, tasks);
             slots.check(change, service, tasks);
             updates.check(change, service, tasks);
             HistoryRules.check(verdict, change, service, tasks);

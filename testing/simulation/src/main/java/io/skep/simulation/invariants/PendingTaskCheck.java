@@ -42,6 +42,11 @@ public final class PendingTaskCheck {
                     : "task " + task.getId() + " waits for addresses although some are free: "
                             + task.getStatus().getErr();
         }
+        if (task.getHeld()) {
+            return StartOrderRules.isBlocked(state, service, _ -> true)
+                    ? null
+                    : "task " + task.getId() + " is held although its dependencies are met";
+        }
         for (Node node : state.nodes().values()) {
             if ((task.getNodeId().isEmpty() || task.getNodeId().equals(node.getId())) && canRun(state, node, task)) {
                 return "task " + task.getId() + " is pending although " + node.getId() + " can take it";

@@ -37,7 +37,7 @@ public final class RequestRules {
     private static final String RULE = "exactly-once requests";
     private static final String EFFECT = "command effects";
 
-    private static final Pattern CONFLICT = Pattern.compile("in use by|not found|overlaps with");
+    private static final Pattern CONFLICT = Pattern.compile("dependency cycle|in use by|not found|overlaps with");
 
     private static final Pattern PORT_CONFLICT =
             Pattern.compile("port '(\\d+)' is already in use by service '([^']+)'");

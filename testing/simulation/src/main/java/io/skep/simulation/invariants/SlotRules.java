@@ -120,6 +120,7 @@ public final class SlotRules {
         boolean reason;
         if (TaskPredicates.isJob(service)) {
             reason = !TaskPredicates.isCurrentIteration(service, task)
+                    || ScheduleRules.isIdle(service)
                     || others.stream()
                             .anyMatch(other -> TaskPredicates.is(other, TaskState.COMPLETE)
                                     && TaskPredicates.isCurrentIteration(service, other));
@@ -191,14 +192,16 @@ public final class SlotRules {
     private void checkJob(CommittedChange change, Service job) {
         String name = TaskPredicates.name(job);
         Service earlier = change.earlier(job);
-        if (!earlier.getSpec().equals(job.getSpec()) && earlier.getJobStatus().equals(job.getJobStatus())) {
+        if (!ScheduleRules.isScheduled(job)
+                && !earlier.getSpec().equals(job.getSpec())
+                && earlier.getJobStatus().equals(job.getJobStatus())) {
             throw verdict.violation(JOBS, name + " was updated but did not start a new iteration");
         }
         Set<Long> used = new HashSet<>();
         Set<Long> underWay = new HashSet<>();
         ReplicatedJob asked = job.getSpec().getReplicatedJob();
         for (Task task : change.after().tasksOfService(job.getId())) {
-            if (!TaskPredicates.isCurrentIteration(job, task)) {
+            if (!TaskPredicates.isCurrentIteration(job, task) || ScheduleRules.isIdle(job)) {
                 if (TaskPredicates.isLive(task)) {
                     throw verdict.violation(JOBS, Invariants.describe(task) + " belongs to an earlier iteration");
                 }
@@ -209,7 +212,9 @@ public final class SlotRules {
                 }
             }
         }
-        boolean idles = underWay.size() < asked.getMaxConcurrent() && used.size() < asked.getTotalCompletions();
+        boolean idles = !ScheduleRules.isIdle(job)
+                && underWay.size() < asked.getMaxConcurrent()
+                && used.size() < asked.getTotalCompletions();
         if (idles || underWay.size() > asked.getMaxConcurrent() || used.size() > asked.getTotalCompletions()) {
             throw verdict.violation(
                     JOBS,
@@ -229,6 +234,9 @@ public final class SlotRules {
     /** Returns what the slots of a service lack at rest, or null. */
     @Nullable
     public String missing(ClusterState state, Service service) {
+        if (ScheduleRules.isIdle(service)) {
+            return null;
+        }
         Map<String, List<Task>> slots = filled(state, service);
         if (service.getSpec().hasReplicated()
                 && slots.size() != service.getSpec().getReplicated().getReplicas()) {

@@ -254,6 +254,30 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "this.needsCleanup = isAtLeast(TaskState.PREPARING);",
                     ""),
             new PlantedBug(
+                    "a dependency counts before its node is back from a power cut",
+                    "start order",
+                    "control/StartOrder",
+                    "boolean current = liveness.isStatusCurrent(state, task, now);",
+                    "boolean current = true;"),
+            new PlantedBug(
+                    "a restarted node confirms tasks that it has lost",
+                    "start order",
+                    "agent/TaskManager",
+                    "unconfirmed.add(task.getId());",
+                    ""),
+            new PlantedBug(
+                    "a clock that is set back makes the leader forget which times have fired",
+                    "scheduled runs",
+                    "control/HandledTimes",
+                    "if (second - first < CLOCK_TRUSTED_SECONDS) {",
+                    "if (false) {"),
+            new PlantedBug(
+                    "an update of a scheduled job starts an iteration",
+                    "scheduled runs",
+                    "control/JobRuns",
+                    "job.setJobStatus(before.getJobStatus());",
+                    ""),
+            new PlantedBug(
                     "a pending task keeps a stale reason",
                     "idle new leader",
                     "control/Scheduler",

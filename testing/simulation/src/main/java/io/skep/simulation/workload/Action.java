@@ -66,6 +66,11 @@ public record Action(long atNanos, Kind kind, long seed) {
          * Isolates a node that runs a job task until it is marked down, so that the task completes late. Supplementary.
          */
         ISOLATE_JOB(0, true),
+        /** Cuts the power of all nodes at once. This kind and the next two come with {@link StartWorkload}. */
+        POWER_CUT(0, true),
+        /** Sets the leader's clock off by seconds or years, and corrects it later. */
+        WRONG_CLOCK(0, true),
+        RUN_JOB(0),
         /** Sets the volume policy to pinned. This kind and the following ones come with the runs that have volumes. */
         PIN_VOLUMES(0),
         RELEASE_VOLUME(0),

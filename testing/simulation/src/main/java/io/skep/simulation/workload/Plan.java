@@ -88,6 +88,7 @@ public record Plan(
             addVolumes(deeds, seed, length);
             addSharedVolumes(deeds, seed, length);
         }
+        StartWorkload.addActions(deeds, seed, length);
         addSupplementaryFaults(deeds, mix, seed, length);
         deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
         return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
@@ -113,6 +114,11 @@ public record Plan(
             Action.Kind kind = SpecGenerator.pickOne(VolumeWorkload.ACTIONS, random);
             actions.add(new Action(BEGIN_NANOS + random.nextLong(length), kind, random.nextLong()));
         }
+    }
+
+    /** Returns whether services have dependencies and schedules in this run. */
+    public boolean hasStartLabels() {
+        return actions.stream().anyMatch(action -> action.kind() == Action.Kind.POWER_CUT);
     }
 
     /** Returns whether services have named volumes in this run. */

@@ -32,12 +32,18 @@ class StoredDataTest {
                     .expect();
             List<String> expected = Files.readAllLines(root.resolve("expected"));
 
-            host.startWithContainers();
+            if (format < 4) {
+                host.startWithContainers();
+            } else {
+                host.exec("mount", "--mkdir", "--bind", root + "/pool", "/run/pool")
+                        .expect();
+                host.startWithContainers("--shared-volume-root", "/run/pool");
+            }
 
             Await.untilEquals(
                     "containers that run again",
                     Duration.ofSeconds(60),
-                    format < 4 ? 4 : 5,
+                    format < 4 ? 4 : 6,
                     () -> host.docker("ps", "-q", "-f", "status=running")
                             .lines()
                             .size());

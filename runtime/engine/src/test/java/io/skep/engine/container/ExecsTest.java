@@ -121,6 +121,21 @@ final class ExecsTest {
         }
     }
 
+    @Test
+    void worksAfterADeviceWasUnplugged() throws Exception {
+        Path stick = Files.createSymbolicLink(engine.fixture.directory.resolve("stick"), Path.of("/dev/zero"));
+        HostConfig.Builder host = HostConfig.newBuilder();
+        host.getResourcesBuilder()
+                .addDevicesBuilder()
+                .setPathOnHost(stick.toString())
+                .setPathInContainer("/dev/stick");
+        container = engine.containers().create("", TestEngine.createRequest(host.build(), "sleep", "100000"), "");
+        container.start();
+        Files.delete(stick);
+
+        assertThat(out(command("echo", "alive"))).isEqualTo("alive\n");
+    }
+
     private String out(ExecConfig.Builder config) throws Exception {
         CapturedOutput heard = new CapturedOutput();
         assertThat(run(config.build(), heard)).isZero();

@@ -18,6 +18,7 @@ import io.skep.control.orchestrator.ReplicatedOrchestrator;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.ScheduleSupervisor;
 import io.skep.control.orchestrator.Slots;
+import io.skep.control.orchestrator.StartFirstDrainer;
 import io.skep.control.orchestrator.StartOrder;
 import io.skep.control.orchestrator.TaskReaper;
 import io.skep.control.orchestrator.TaskReplacer;
@@ -149,6 +150,7 @@ public final class ControlLoop {
                 new RemovedServiceCleaner(state),
                 // Before the orchestrators, which stop the tasks of a drained node unless their volumes are moving.
                 new VolumeDrainer(state, ids, NodeFit::rejection),
+                new StartFirstDrainer(state, slots, restarts),
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
                 new VolumeJobSupervisor(state),

@@ -2,9 +2,11 @@ package io.skep.control.balance;
 
 import io.skep.control.balance.RebalancePlan.PlannedMove;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.PlacementModel;
 import io.skep.store.ClusterState;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.ArrayDeque;
@@ -23,6 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the moves that even out the tasks of replicated services.
@@ -30,13 +33,15 @@ import java.util.stream.Stream;
  * <p>The goals are the scheduler's, in its order: each service is even across the branches of its spread preferences,
  * then across nodes, and then all tasks together are even across nodes. A move is tried only if it improves one goal
  * and worsens no earlier one, so planning ends, and an even cluster has no moves. The plan is the net result of these
- * trial moves: no task moves twice, and no node both gains and loses tasks of one service.
+ * trial moves: no task moves twice, and no node both gains and loses tasks of one service. With up to
+ * {@value #EXACT_NODES_MAX} available nodes, it then searches for an equally even result that needs fewer moves.
  *
  * <p>A plan has at most {@value #MOVES_MAX} moves. It costs O(tasks + services × nodes), and each trial move O(nodes)
  * for each service on its source.
  */
 public final class RebalancePlanner {
     static final int MOVES_MAX = 500;
+    private static final int EXACT_NODES_MAX = 32;
 
     /** The movable tasks of one service. */
     private static final class Movable {
@@ -89,13 +94,24 @@ public final class RebalancePlanner {
             return -1;
         }
 
+        /** Returns whether the move leaves its service as even as it is. */
+        boolean keepsSpread() {
+            return service.spread.accepts(targetId)
+                    && Arrays.stream(gain, 0, gain.length - 1).allMatch(each -> each == 0);
+        }
+
         boolean improvesSpread() {
             return improvedGoal() >= 0 && improvedGoal() < gain.length - 1;
         }
     }
 
+    private record Edge(int weight, @Nullable Trial move) {}
+
     private final ClusterState state;
     private final PlacementModel model;
+    /** The IDs of the available nodes. */
+    private final List<String> nodes;
+
     private final List<Movable> services = new ArrayList<>();
     private final Map<String, Set<Movable>> servicesByNode = new TreeMap<>();
     private final Map<String, String> skipped = new TreeMap<>();
@@ -105,6 +121,11 @@ public final class RebalancePlanner {
     private RebalancePlanner(ClusterState state) {
         this.state = state;
         this.model = new PlacementModel(state);
+        this.nodes = state.nodes().values().stream()
+                .filter(Nodes::isAvailable)
+                .map(Node::getId)
+                .sorted()
+                .toList();
     }
 
     /**
@@ -125,6 +146,7 @@ public final class RebalancePlanner {
             // A move can free the resources that another one needs.
             moved = planner.spreadServices();
             moved |= planner.evenTotals();
+            moved = moved || planner.shorten();
         }
         return new RebalancePlan(
                 planner.netMoves(), planner.skipped, totals, planner.moves >= MOVES_MAX, planner.unsettled);
@@ -181,8 +203,6 @@ public final class RebalancePlanner {
 
     /** Takes from the fullest node that can give, as a task from any other might have to be replaced later. */
     private boolean evenTotals() {
-        Comparator<Trial> bestFirst = Comparator.<Trial>comparingInt(trial -> model.total(trial.targetId))
-                .thenComparingInt(trial -> trial.service.cost(trial.sourceId, trial.targetId));
         Comparator<String> fullestFirst = Comparator.<String>comparingInt(nodeId -> -model.total(nodeId))
                 .thenComparing(Comparator.naturalOrder());
         TreeSet<String> sources = new TreeSet<>(fullestFirst);
@@ -190,11 +210,7 @@ public final class RebalancePlanner {
         boolean moved = false;
         while (!sources.isEmpty() && moves < MOVES_MAX) {
             String sourceId = sources.removeFirst();
-            Trial best = servicesOn(sourceId).stream()
-                    .flatMap(service -> trials(service, sourceId))
-                    .filter(trial -> trial.improvedGoal() >= 0)
-                    .min(bestFirst)
-                    .orElse(null);
+            Trial best = moveToEmptiest(sourceId);
             if (best != null) {
                 sources.remove(best.targetId);
                 apply(best);
@@ -203,6 +219,80 @@ public final class RebalancePlanner {
             }
         }
         return moved;
+    }
+
+    private @Nullable Trial moveToEmptiest(String sourceId) {
+        int fewest = nodes.stream().mapToInt(model::total).min().orElse(0);
+        Trial best = null;
+        for (Movable service : servicesOn(sourceId)) {
+            for (Trial trial : trials(service, sourceId).toList()) {
+                if (trial.improvedGoal() >= 0
+                        && (best == null || model.total(trial.targetId) < model.total(best.targetId))) {
+                    best = trial;
+                }
+            }
+            if (best != null && model.total(best.targetId) == fewest) {
+                break;
+            }
+        }
+        return best;
+    }
+
+    /**
+     * Applies one chain of moves that makes the plan shorter and no goal worse: a negative cycle, as in a minimum-cost
+     * flow. An edge is a move that keeps its service even, or leads from a node to one with one task more, as these two
+     * may swap their totals.
+     */
+    private boolean shorten() {
+        if (moves == 0 || moves >= MOVES_MAX || nodes.size() > EXACT_NODES_MAX) {
+            return false;
+        }
+        int[][] weights = new int[nodes.size()][nodes.size()];
+        for (int from = 0; from < nodes.size(); from++) {
+            for (int to = 0; to < nodes.size(); to++) {
+                Edge edge = edge(nodes.get(from), nodes.get(to));
+                weights[from][to] = edge == null ? NegativeCycles.NO_EDGE : edge.weight();
+            }
+        }
+        List<Integer> cycle = NegativeCycles.find(weights);
+        List<Trial> chain = new ArrayList<>();
+        for (int i = 0; i < cycle.size(); i++) {
+            Edge edge = edge(nodes.get(cycle.get(i)), nodes.get(cycle.get((i + 1) % cycle.size())));
+            Stream.ofNullable(Objects.requireNonNull(edge).move()).forEach(chain::add);
+        }
+        return applyIfShorter(chain);
+    }
+
+    private @Nullable Edge edge(String fromId, String toId) {
+        Edge best = model.total(toId) == model.total(fromId) + 1 ? new Edge(0, null) : null;
+        for (Movable service : fromId.equals(toId) ? Set.<Movable>of() : servicesOn(fromId)) {
+            int cost = service.cost(fromId, toId);
+            if (best == null || cost < best.weight()) {
+                Trial move = new Trial(service, fromId, toId);
+                best = move.keepsSpread() ? new Edge(cost, move) : best;
+            }
+        }
+        return best;
+    }
+
+    /** The moves were judged one by one, and may get in each other's way. */
+    private boolean applyIfShorter(List<Trial> chain) {
+        int before = moves;
+        int applied = 0;
+        for (Trial move : chain) {
+            if (!new Trial(move.service, move.sourceId, move.targetId).keepsSpread()) {
+                break;
+            }
+            apply(move);
+            applied++;
+        }
+        if (applied == chain.size() && moves < before) {
+            return true;
+        }
+        chain.subList(0, applied)
+                .reversed()
+                .forEach(move -> apply(new Trial(move.service, move.targetId, move.sourceId)));
+        return false;
     }
 
     private static Stream<Trial> trials(Movable service, String sourceId) {

@@ -292,7 +292,7 @@ public final class Rebalancer implements Loop {
                 || TaskStates.isTerminal(replacement)
                 || TaskStates.evictsTasks(state.nodes().get(replacement.getNodeId()))) {
             return "was stopped";
-        } else if (replacement.getStatus().getState() == TaskState.PENDING && !error.isEmpty()) {
+        } else if (replacement.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE && !error.isEmpty()) {
             return "cannot be scheduled" + cause;
         }
         return overdue && !TaskStates.isServing(replacement)

@@ -96,7 +96,11 @@ public final class Explainer {
         int running = 0;
         int done = 0;
         for (Task task : newest) {
-            running += taskExplainer.isRunning(task) ? 1 : 0;
+            running += taskExplainer.isRunning(task)
+                            || slots.tasks(state, SlotKey.of(service, task)).stream()
+                                    .anyMatch(HandoverExplainer::isLeaving)
+                    ? 1
+                    : 0;
             boolean complete = task.getStatus().getState() == TaskState.COMPLETE;
             done += complete ? 1 : 0;
             if (!(complete && TaskStates.isJob(service)) && isNotable(service, task)) {
@@ -108,6 +112,7 @@ public final class Explainer {
         }
         volumeExplainer.addAmbiguous(service, findings);
         new MoveExplainer(visible).add(service, findings);
+        HandoverExplainer.add(visible, visible.tasksOfService(service.getId()), now, findings);
         int conditions = addConditions(service, newest, findings);
         return new Explanation(
                 "service",
@@ -155,7 +160,12 @@ public final class Explainer {
     private List<Task> newest(Service service) {
         List<Task> newest = new ArrayList<>();
         for (SlotKey key : slots.of(service.getId())) {
-            Task last = slots.tasks(state, key).getLast();
+            List<Task> tasks = slots.tasks(state, key);
+            // An older task serves on if its replacement was withdrawn.
+            Task last = tasks.reversed().stream()
+                    .filter(TaskStates::isDesired)
+                    .findFirst()
+                    .orElse(tasks.getLast());
             boolean present = !TaskStates.isJob(service)
                     || last.getJobIteration().equals(service.getJobStatus().getJobIteration());
             if (present && (TaskStates.isDesired(last) || TaskExplainer.failed(last))) {
@@ -316,6 +326,7 @@ public final class Explainer {
                                     "docker info")));
         }
         new MoveExplainer(visible).add(node, findings);
+        HandoverExplainer.add(visible, visible.tasksOfNode(node.getId()), now, findings);
         if (!available) {
             volumeExplainer.addStranded(node, findings);
         }

@@ -6,6 +6,7 @@ import io.skep.simulation.invariants.AllocationRules;
 import io.skep.simulation.invariants.HistoryRules;
 import io.skep.simulation.invariants.Invariants;
 import io.skep.simulation.invariants.PendingTaskCheck;
+import io.skep.simulation.invariants.RotationRules;
 import io.skep.simulation.invariants.ScheduleRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.store.ClusterState;
@@ -49,6 +50,8 @@ final class ConvergenceCheck {
                     : found;
         }
         found = found == null ? AllocationRules.missing(state) : found;
+        found = found == null ? RotationRules.missing(state) : found;
+        found = found == null ? world.invariants().handovers().missing(state) : found;
         return found == null ? tasks(state) : found;
     }
 

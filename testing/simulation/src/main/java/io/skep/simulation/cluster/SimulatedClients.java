@@ -10,6 +10,7 @@ import io.skep.simulation.invariants.ScheduleRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.simulation.workload.AccessWorkload;
 import io.skep.simulation.workload.Action;
+import io.skep.simulation.workload.ChangeWorkload;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.simulation.workload.SpecVariations;
 import io.skep.simulation.workload.StartWorkload;
@@ -154,6 +155,7 @@ final class SimulatedClients {
             return;
         }
         variations.vary(command, manager.store.state(), random);
+        ChangeWorkload.vary(command);
         if (world.plan().hasVolumes()) {
             VolumeWorkload.vary(
                     command,
@@ -516,6 +518,7 @@ final class SimulatedClients {
                     CONFIGURE_BACKUPS,
                     BACK_UP_VOLUME,
                     RESTORE_VOLUME -> VolumeWorkload.command(kind, state, world.volumes(), random);
+            case ROTATE_DATA, REBALANCE -> ChangeWorkload.command(kind, state, random);
             case CHANGE_RULES ->
                 command.setUpdateAccess(AccessWorkload.change(CallerPermissions.access(state), random));
             case CHANGE_CLUSTER -> {

@@ -92,6 +92,8 @@ public final class Invariants {
     private final SpreadRules spread;
     private final FailingNodeRules failingNodes;
     private final KeyRules keys;
+    private final RotationRules rotations;
+    private final HandoverRules handovers;
     private final ScheduleRules schedules;
     private final StartOrderRules startOrder;
     private final VolumeRules volumes;
@@ -113,6 +115,8 @@ public final class Invariants {
         this.spread = new SpreadRules(verdict);
         this.failingNodes = new FailingNodeRules(verdict);
         this.keys = new KeyRules(verdict);
+        this.rotations = new RotationRules(verdict);
+        this.handovers = new HandoverRules(verdict, time);
         this.schedules = new ScheduleRules(verdict);
         this.startOrder = new StartOrderRules(verdict);
         this.verdict = verdict;
@@ -133,6 +137,10 @@ public final class Invariants {
 
     public StartOrderRules startOrder() {
         return startOrder;
+    }
+
+    public HandoverRules handovers() {
+        return handovers;
     }
 
     public CallerRules callers() {
@@ -198,6 +206,8 @@ public final class Invariants {
         callers.committed(logged, commit);
         List<Command> commands = requests.committed(logged, change);
         volumes.committed(change, commands);
+        rotations.check(change, commands);
+        handovers.check(change);
         checkEvents(commit);
         allocations.check(change);
         keys.check(change);
@@ -631,7 +641,9 @@ public final class Invariants {
         Map<Slot, Integer> wanted = new HashMap<>();
         Map<Slot, Integer> active = new HashMap<>();
         for (Task task : state.tasksOfService(serviceId)) {
-            if (abandoned.contains(task.getId()) || task.getStatus().getStateValue() > TaskState.RUNNING_VALUE) {
+            if (abandoned.contains(task.getId())
+                    || handovers.isExtra(task)
+                    || task.getStatus().getStateValue() > TaskState.RUNNING_VALUE) {
                 continue;
             }
             if (task.getDesiredStateValue() <= TaskState.RUNNING_VALUE) {
@@ -787,6 +799,7 @@ public final class Invariants {
             Task known = state.tasks().get(each.task().getId());
             if (known != null
                     && !abandoned.contains(known.getId())
+                    && !handovers.isExtra(known)
                     && slotOf(known).equals(slot)
                     && counts(known)) {
                 count++;

@@ -90,7 +90,10 @@ public final class RequestRules {
         change.forEachService((service, tasks) -> {
             Service before = change.before().services().get(service.getId());
             boolean same = before != null && before.getSpec().equals(service.getSpec());
-            if (!same && !byObject.containsKey(service.getId()) && !change.rolledBack(service)) {
+            if (!same
+                    && !byObject.containsKey(service.getId())
+                    && !change.rolledBack(service)
+                    && !RotationRules.rotates(change, service)) {
                 throw verdict.violation(EFFECT, TaskPredicates.name(service) + " changed without a committed command");
             }
         });
@@ -142,6 +145,11 @@ public final class RequestRules {
     private static boolean hasEffect(CommittedChange change, String id, Command command) {
         ClusterState before = change.before();
         ClusterState after = change.after();
+        Service service = after.services().get(id);
+        if (service != null && RotationRules.rotates(change, service)) {
+            // The spec of the command was changed again within the step.
+            return true;
+        }
         return switch (command.getKindCase()) {
             case CREATE_SERVICE -> {
                 Service made = after.services().get(id);

@@ -119,7 +119,8 @@ final class ServiceRules {
                 && before.getStatus().getStateValue() <= TaskState.RUNNING_VALUE
                 && before.getDesiredStateValue() <= TaskState.COMPLETE_VALUE) {
             past.ends.add(TaskPredicates.instant(after.getMeta().getUpdatedAt()));
-            past.completed |= after.getStatus().getState() == TaskState.COMPLETE;
+            past.completed |= after.getStatus().getState() == TaskState.COMPLETE
+                    && !HandoverRules.takesOver(commit.before(), service, after);
         }
     }
 
@@ -140,6 +141,11 @@ final class ServiceRules {
         if (standsForAnother(commit, service, made)) {
             // It continues a task that did not complete, such as the old one beside a start-first task that did.
             past.completed &= TaskPredicates.isJob(service);
+            return;
+        }
+        if (HandoverRules.takesOver(commit.after(), service, made)
+                && !HandoverRules.takesOver(commit.before(), service, made)) {
+            // The first replacement of a task that moves is no restart.
             return;
         }
         if (isRolledBack(service)) {

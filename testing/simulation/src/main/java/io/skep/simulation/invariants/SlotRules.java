@@ -194,6 +194,7 @@ public final class SlotRules {
         Service earlier = change.earlier(job);
         if (!ScheduleRules.isScheduled(job)
                 && !earlier.getSpec().equals(job.getSpec())
+                && !RotationRules.rotates(change, job)
                 && earlier.getJobStatus().equals(job.getJobStatus())) {
             throw verdict.violation(JOBS, name + " was updated but did not start a new iteration");
         }

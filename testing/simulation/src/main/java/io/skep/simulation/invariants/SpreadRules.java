@@ -54,7 +54,9 @@ final class SpreadRules {
                 || task.getNodeId().isEmpty()) {
             return;
         }
-        if (TaskPredicates.lostNode(state, task) && !VolumePredicates.awaitsMove(state, task)) {
+        if (TaskPredicates.lostNode(state, task)
+                && !VolumePredicates.awaitsMove(state, task)
+                && !HandoverRules.awaitsReplacement(state, task)) {
             throw verdict.violation(RULE, Invariants.describe(task) + " stays on a node that is gone, down or drained");
         }
         Node node = Objects.requireNonNull(state.nodes().get(task.getNodeId()));
@@ -72,6 +74,9 @@ final class SpreadRules {
                         each.before() == null || each.before().getNodeId().isEmpty())
                 .map(CommittedChange.OfTask::asScheduled)
                 .filter(task -> !task.getNodeId().isEmpty())
+                // A rebalance chooses the node by where the other tasks will be.
+                .filter(task ->
+                        TaskPredicates.inSlot(state, service, task).stream().noneMatch(HandoverRules::isRebalancing))
                 .toList();
         if (placed.stream().map(Task::getSpecVersion).distinct().count() != 1) {
             return;

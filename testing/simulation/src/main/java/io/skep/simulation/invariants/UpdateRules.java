@@ -94,7 +94,8 @@ final class UpdateRules {
         if (TaskPredicates.isUpdating(earlier) && !TaskPredicates.isPaused(service)) {
             checkFailures(change, service, progress);
         }
-        if (change.rolledBack(service) || (TaskPredicates.isPaused(service) && !TaskPredicates.isPaused(earlier))) {
+        if ((change.rolledBack(service) || (TaskPredicates.isPaused(service) && !TaskPredicates.isPaused(earlier)))
+                && !RotationRules.rotates(change, service)) {
             checkGivingUp(change, earlier, service);
         }
     }
@@ -136,6 +137,7 @@ final class UpdateRules {
                             && !TaskPredicates.isTerminal(now)
                             && now.getDesiredState() != TaskState.REMOVE
                             && !change.lostNode(now)
+                            && !now.hasHandover()
                             && !VolumePredicates.evict(change, now);
                 });
     }

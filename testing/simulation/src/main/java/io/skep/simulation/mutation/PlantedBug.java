@@ -84,6 +84,42 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "ended(VolumeRecords.withOwner(state, volume, node, now),",
                     "ended(volume,"),
             new PlantedBug(
+                    "an old version is removed although a rollback needs it",
+                    "rotation",
+                    "control/OldVersionReaper",
+                    "|| version.isUsedBy(service.getPreviousSpec().getTask())",
+                    ""),
+            new PlantedBug(
+                    "a failed rotation leaves its other services on the failed version",
+                    "rotation",
+                    "control/RotationSupervisor",
+                    "ServiceRotation.rollBack(transaction, now, service, previous);",
+                    ""),
+            new PlantedBug(
+                    "a drain stops a start-first task once its replacement is scheduled",
+                    "start-first drain",
+                    "control/StartFirstDrainer",
+                    "return TaskStates.isServing(task) && node != null",
+                    "return node != null"),
+            new PlantedBug(
+                    "a drain waits for a replacement without a deadline",
+                    "start-first drain",
+                    "control/StartFirstDrainer",
+                    "now.plus(MoveLabels.drainTimeout(service.getSpec()))",
+                    "now.plus(MoveLabels.drainTimeout(service.getSpec())).plusSeconds(3600)"),
+            new PlantedBug(
+                    "a rebalance stops a task before its replacement runs",
+                    "rebalance",
+                    "control/Rebalancer",
+                    "if (provenAt.isAfter(now)) {",
+                    "if (replacement == null) {"),
+            new PlantedBug(
+                    "a rebalance ends after its first move",
+                    "rebalance",
+                    "control/Rebalancer",
+                    "next.getMoved() >= 2 * state.tasks().size()",
+                    "next.getMoved() >= 1"),
+            new PlantedBug(
                     "reserved memory is not counted",
                     "placement",
                     "control/NodeLoad",

@@ -80,7 +80,10 @@ public record Action(long atNanos, Kind kind, long seed) {
         BACK_UP_VOLUME(0),
         RESTORE_VOLUME(0),
         /** Isolates a node that writes to a shared volume, or kills its daemon. Only runs with this kind have them. */
-        LOSE_WRITER(0, true);
+        LOSE_WRITER(0, true),
+        /** These two replace other actions in some runs: see {@link ChangeWorkload}. */
+        ROTATE_DATA(0),
+        REBALANCE(0);
 
         private final int weight;
         private final boolean fault;

@@ -89,6 +89,10 @@ public record Plan(
             addSharedVolumes(deeds, seed, length);
         }
         StartWorkload.addActions(deeds, seed, length);
+        if (Math.floorMod(seed, 2) == 1) {
+            ChangeWorkload.replaceActions(
+                    deeds, seed, deeds.stream().anyMatch(action -> action.kind() == Action.Kind.PIN_VOLUMES));
+        }
         addSupplementaryFaults(deeds, mix, seed, length);
         deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
         return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);

@@ -1,0 +1,46 @@
+package io.skep.control.explain;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.Task;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+
+/** Explains the tasks that run until their replacement on another node does. */
+final class HandoverExplainer {
+    private HandoverExplainer() {}
+
+    static boolean isLeaving(Task task) {
+        return task.hasHandover() && TaskStates.isServing(task);
+    }
+
+    static void add(ClusterState visible, Collection<Task> tasks, Instant now, FindingCollector findings) {
+        tasks.stream()
+                .filter(HandoverExplainer::isLeaving)
+                .sorted(Comparator.comparing(DisplayFormat::name))
+                .forEach(task -> findings.add(DisplayFormat.name(task), diagnosis(visible, task, now)));
+    }
+
+    private static Diagnosis diagnosis(ClusterState visible, Task task, Instant now) {
+        String node = VolumeRecords.nodeName(visible, task.getNodeId());
+        if (!TaskStates.outlastsDrain(task)) {
+            return Diagnosis.of(
+                    "a rebalance is moving it from node " + node,
+                    new Hint("cancel the rebalance", "skep rebalance --cancel"));
+        }
+        Duration left =
+                Duration.between(now, ProtoTimes.instant(task.getHandover().getDeadline()));
+        return Diagnosis.of(
+                "runs on the drained node " + node + " until its replacement does, for at most "
+                        + DisplayFormat.duration(left) + " more",
+                new Hint(
+                        "end the drain", "docker node update --availability active " + DisplayFormat.shellQuote(node)));
+    }
+}

@@ -52,6 +52,15 @@ final class VolumeListCommand implements Callable<Integer> {
             List<Map<?, ?>> copies = new ArrayList<>(JsonFields.objects(volume, "Copies"));
             if ("".equals(volume.get("NodeID")) && !Boolean.TRUE.equals(volume.get("Ambiguous"))) {
                 copies.addFirst(Map.of("Node", NONE, "NodeID", "", "Status", "unassigned"));
+            } else if ("shared".equals(volume.get("Kind"))) {
+                // No node has a copy of it. The row names its latest writer.
+                copies.addFirst(Map.of(
+                        "Node",
+                        JsonFields.text(volume, "Node"),
+                        "NodeID",
+                        JsonFields.text(volume, "NodeID"),
+                        "Status",
+                        volume.containsKey("Hold") ? "held" : "current"));
             }
             copies.forEach(copy -> rows.add(row(volume, copy)));
         }

@@ -15,8 +15,6 @@ import io.skep.wire.SubscribeLogsMessage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -55,31 +53,7 @@ public interface ClusterAccess {
     AutoCloseable watch(Consumer<Commit> watcher);
 
     /** Waits until {@link #localState} meets a condition or the time is up, and returns it in either case. */
-    default ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
-            throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        Semaphore commits = new Semaphore(0);
-        AutoCloseable watch = watch(_ -> commits.release());
-        try {
-            ClusterState state = localState();
-            while (!condition.test(state) && deadline - System.nanoTime() > 0) {
-                var _ = commits.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-                commits.drainPermits();
-                state = localState();
-            }
-            return state;
-        } finally {
-            end(watch);
-        }
-    }
-
-    private static void end(AutoCloseable watch) {
-        try {
-            watch.close();
-        } catch (Exception e) {
-            throw new IllegalStateException("failed to end a watch", e);
-        }
-    }
+    ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout) throws InterruptedException;
 
     /**
      * Streams log lines of tasks until their nodes are done, or the returned handle is closed.

@@ -65,10 +65,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -458,6 +460,33 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     @Override
     public AutoCloseable watch(Consumer<Commit> watcher) {
         return store.watch(watcher);
+    }
+
+    @Override
+    public ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Semaphore commits = new Semaphore(0);
+        AutoCloseable watch = watch(_ -> commits.release());
+        try {
+            ClusterState state = localState();
+            while (!condition.test(state) && deadline - System.nanoTime() > 0) {
+                var _ = commits.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+                commits.drainPermits();
+                state = localState();
+            }
+            return state;
+        } finally {
+            end(watch);
+        }
+    }
+
+    private static void end(AutoCloseable watch) {
+        try {
+            watch.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("failed to end a watch", e);
+        }
     }
 
     @Override

@@ -57,6 +57,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -298,6 +299,19 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
     @Override
     public AutoCloseable watch(Consumer<Commit> watcher) {
         return store.watch(watcher);
+    }
+
+    @Override
+    public ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
+            throws InterruptedException {
+        CountDownLatch met = new CountDownLatch(1);
+        watches.add(store.watch(commit -> {
+            if (condition.test(commit.after())) {
+                met.countDown();
+            }
+        }));
+        var _ = condition.test(store.state()) || met.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        return store.state();
     }
 
     /** No node here has containers, as with stock engines. */

@@ -1,7 +1,7 @@
 package io.skep.control.access;
 
 import io.skep.common.CdiNames;
-import io.skep.control.command.HostOptionLabel;
+import io.skep.control.model.HostOptionLabel;
 import io.skep.wire.HostOptions;
 import java.util.List;
 import java.util.function.Predicate;

@@ -3,7 +3,7 @@ package io.skep.control.access;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Capabilities;
-import io.skep.control.command.HostOptionResolver;
+import io.skep.control.model.HostOptionResolver;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;

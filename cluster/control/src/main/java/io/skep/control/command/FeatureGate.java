@@ -5,6 +5,8 @@ import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.HostOptionLabel;
+import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.volume.NamedMount;

@@ -3,6 +3,7 @@ package io.skep.control.command;
 import io.skep.common.EditDistance;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.HostOptionLabel;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;

@@ -5,6 +5,7 @@ import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
+import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;

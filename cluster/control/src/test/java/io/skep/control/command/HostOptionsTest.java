@@ -6,6 +6,8 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.Explanation;
+import io.skep.control.model.HostOptionLabel;
+import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;

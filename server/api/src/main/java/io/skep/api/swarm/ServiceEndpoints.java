@@ -10,7 +10,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
-import io.skep.control.command.HostOptionResolver;
+import io.skep.control.model.HostOptionResolver;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

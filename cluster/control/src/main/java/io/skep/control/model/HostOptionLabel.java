@@ -1,4 +1,4 @@
-package io.skep.control.command;
+package io.skep.control.model;
 
 import io.skep.common.ByteSizes;
 import io.skep.common.CdiNames;
@@ -47,7 +47,7 @@ public enum HostOptionLabel {
         return key;
     }
 
-    boolean isSetIn(HostOptions options) {
+    public boolean isSetIn(HostOptions options) {
         return options.getAllFields().containsKey(HostOptions.getDescriptor().findFieldByNumber(fieldNumber));
     }
 

@@ -1,9 +1,6 @@
-package io.skep.control.command;
+package io.skep.control.model;
 
-import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.DisplayFormat;
-import io.skep.control.model.InvalidLabel;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -31,7 +28,7 @@ public final class HostOptionResolver {
      * @param current the service before the update, or null for a new one
      * @throws CommandException if a label is invalid
      */
-    static ServiceSpec resolved(ServiceSpec spec, @Nullable Service current) {
+    public static ServiceSpec resolved(ServiceSpec spec, @Nullable Service current) {
         HostOptions options = options(spec, current);
         if (options.equals(stored(spec))) {
             return spec;

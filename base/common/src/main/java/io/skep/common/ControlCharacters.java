@@ -7,7 +7,7 @@ import java.util.HexFormat;
  * paragraph separators, and Unicode's bidirectional controls.
  *
  * <p>Each becomes a backslash, {@code u} and four hexadecimal digits. That is also its JSON escape, so compact JSON
- * keeps its value. The dashboard has the same rule in {@code words.js}.
+ * keeps its value. The dashboard has the same rule in {@code lib/format.js}.
  */
 public final class ControlCharacters {
     private ControlCharacters() {}

@@ -28,6 +28,7 @@ final class BrowserAuthenticator {
     private static final String COOKIE = "skep";
     private static final String OPEN = "/open/";
     private static final String API = "api";
+    private static final String COMPOSE = "/compose/";
     private static final int SECRET_BYTES = 24;
     private static final int HTTP_PORT = 80;
     private static final Pattern VERSIONED = Pattern.compile("/v1\\.[0-9]{1,3}/[^#\\s]+");
@@ -61,6 +62,9 @@ final class BrowserAuthenticator {
 
     /** Proxy the request to the daemon. */
     record Api(String uri) implements Decision {}
+
+    /** Export, compare or deploy a stack. */
+    record Compose(String operation) implements Decision {}
 
     private String secret() {
         byte[] bytes = new byte[SECRET_BYTES];
@@ -112,6 +116,9 @@ final class BrowserAuthenticator {
         if (path.startsWith("/" + API + "/")) {
             String asked = path.substring(API.length() + 1);
             return VERSIONED.matcher(asked).matches() ? new Api(asked) : new Denied(404, "");
+        }
+        if (path.startsWith(COMPOSE) && request.method().equals(HttpMethod.POST)) {
+            return new Compose(path.substring(COMPOSE.length()));
         }
         return reads ? new File(path.substring(1)) : new Denied(405, "");
     }

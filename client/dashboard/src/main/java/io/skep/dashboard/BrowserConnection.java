@@ -21,6 +21,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.net.Socket;
@@ -56,6 +57,7 @@ final class BrowserConnection implements Runnable {
     private final Socket browser;
     private final BrowserAuthenticator guard;
     private final EngineConnectionPool engine;
+    private final ComposeHandler compose;
     private final BlockingQueue<Optional<FullHttpRequest>> requests = new ArrayBlockingQueue<>(8);
     private final EmbeddedChannel answers = new EmbeddedChannel(new HttpResponseEncoder());
     private final TerminalWebSocket frames;
@@ -63,10 +65,11 @@ final class BrowserConnection implements Runnable {
     private boolean gone;
     private volatile boolean answering;
 
-    BrowserConnection(Socket browser, BrowserAuthenticator guard, EngineConnectionPool engine) {
+    BrowserConnection(Socket browser, BrowserAuthenticator guard, EngineConnectionPool engine, ComposeHandler compose) {
         this.browser = browser;
         this.guard = guard;
         this.engine = engine;
+        this.compose = compose;
         this.frames = new TerminalWebSocket(browser);
     }
 
@@ -194,11 +197,25 @@ final class BrowserConnection implements Runnable {
                 byte[] file = StaticFiles.find(name);
                 send(file == null ? text(404, "") : page(200, StaticFiles.type(name), file));
             }
+            case BrowserAuthenticator.Compose(String operation) -> send(compose(operation, request));
             case BrowserAuthenticator.Api(String uri) -> {
                 return proxy(request, uri);
             }
         }
         return true;
+    }
+
+    private FullHttpResponse compose(String operation, FullHttpRequest request) {
+        FullHttpResponse response;
+        try {
+            response = ComposeHandler.OPERATIONS.contains(operation)
+                    ? page(200, "application/json", compose.handle(operation, ByteBufUtil.getBytes(request.content())))
+                    : text(404, "");
+        } catch (IOException e) {
+            response = text(400, UserErrorText.clean(String.valueOf(e.getMessage())));
+        }
+        response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
+        return response;
     }
 
     private static FullHttpResponse text(int status, String text) {

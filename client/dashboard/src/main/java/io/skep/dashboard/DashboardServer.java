@@ -1,5 +1,6 @@
 package io.skep.dashboard;
 
+import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -12,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The dashboard's HTTP server on loopback, which serves static files and proxies the Docker API. It has no cluster
- * logic and only authenticates the browser ({@link BrowserAuthenticator}). The daemon authorizes each request as the
- * user who started the dashboard.
+ * The dashboard's HTTP server on loopback, which serves static files, proxies the Docker API and deploys Compose files
+ * through it ({@link ComposeHandler}). It only authenticates the browser ({@link BrowserAuthenticator}). The daemon
+ * authorizes each request as the user who started the dashboard.
  *
  * <p>At most {@value #CONNECTIONS_MAX} connections are served at a time; further ones wait.
  */
@@ -25,6 +26,7 @@ public final class DashboardServer implements AutoCloseable {
     private final ServerSocket listener;
     private final BrowserAuthenticator guard;
     private final EngineConnectionPool engine;
+    private final ComposeHandler compose;
     private final Semaphore permits = new Semaphore(CONNECTIONS_MAX);
     private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
 
@@ -32,6 +34,7 @@ public final class DashboardServer implements AutoCloseable {
         this.listener = listener;
         this.guard = new BrowserAuthenticator(listener.getLocalPort());
         this.engine = new EngineConnectionPool(dialer);
+        this.compose = new ComposeHandler(dialer);
     }
 
     /** Opens a port of this machine, any free one for 0. */
@@ -59,7 +62,7 @@ public final class DashboardServer implements AutoCloseable {
                 Socket browser = listener.accept();
                 browser.setTcpNoDelay(true);
                 connections.add(browser);
-                BrowserConnection visit = new BrowserConnection(browser, guard, engine);
+                BrowserConnection visit = new BrowserConnection(browser, guard, engine, compose);
                 Thread.ofVirtual().name("dashboard-visit").start(() -> {
                     try {
                         visit.run();

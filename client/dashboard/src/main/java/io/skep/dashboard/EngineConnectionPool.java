@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * idle one turns out to be closed.
  */
 final class EngineConnectionPool implements AutoCloseable {
-    static final int IDLE_MAX = 4;
+    static final int IDLE_MAX = 6;
 
     private static final int ERROR_BYTES_MAX = 1 << 20;
     private static final Logger LOG = LoggerFactory.getLogger(EngineConnectionPool.class);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Loads the dashboard's static files from the class path. */
 final class StaticFiles {
-    private static final Pattern NAME = Pattern.compile("[a-z][a-z-]*\\.(html|css|js|svg)");
+    private static final Pattern NAME = Pattern.compile("([a-z]+/)?[a-z][a-z-]*\\.(html|css|js|svg)");
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
             "css", "text/css; charset=utf-8",

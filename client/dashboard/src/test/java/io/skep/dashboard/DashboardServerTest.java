@@ -136,6 +136,8 @@ class DashboardServerTest {
         getsNothing("GET /api/v1.44/services HTTP/1.1", name, session);
         // What changes something says where it comes from.
         getsNothing("POST " + folder + "api/v1.44/services/create HTTP/1.1", name, session, "Content-Length: 0");
+        getsNothing("POST " + folder + "compose/deploy HTTP/1.1", name, session, "Content-Length: 0");
+        getsNothing("POST " + folder + "compose/deploy HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
         getsNothing("PUT " + folder + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
         getsNothing(
                 "GET " + folder + "api/v1.44/exec/1/start HTTP/1.1",
@@ -194,6 +196,35 @@ class DashboardServerTest {
             assertThat(ask("GET " + folder + "api/" + path + " HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                     .startsWith("HTTP/1.1 404");
         }
+        assertThat(engine.heads).isEmpty();
+    }
+
+    private String compose(String operation, String json) throws IOException {
+        return ask(
+                "POST " + folder + "compose/" + operation + " HTTP/1.1",
+                "Host: " + host,
+                "Cookie: " + cookie,
+                "Origin: http://" + host,
+                "Content-Length: " + json.length(),
+                "",
+                json);
+    }
+
+    @Test
+    void composeFileCannotReadThisHost(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("private.env"), "PASSWORD=hunter2");
+        String request = "{\"Name\": \"shop\", \"Text\": \"services: {web: {%s}}\"}";
+
+        assertThat(compose("plan", request.formatted("image: web, env_file: " + file)))
+                .contains("\"Valid\":false", "private.env")
+                .doesNotContain("hunter2");
+        assertThat(compose("deploy", request.formatted("image: '${PATH:?no such variable}'")))
+                .contains("\"Deployed\":false", "no such variable");
+        assertThat(compose("plan", "{\"Files\": {\"a\": \"?\"}}"))
+                .startsWith("HTTP/1.1 400")
+                .endsWith("expected Base64");
+        assertThat(compose("plan", "{")).startsWith("HTTP/1.1 400");
+        assertThat(compose("remove", "{}")).startsWith("HTTP/1.1 404");
         assertThat(engine.heads).isEmpty();
     }
 
@@ -385,14 +416,14 @@ class DashboardServerTest {
     void servesAllReferencedFiles() throws Exception {
         Pattern names = Pattern.compile("(?:from |import |import\\(|src=|href=)[\"']([^\"'#]+)[\"']");
         Path page = Path.of(DashboardServer.class.getResource("page").toURI());
-        try (Stream<Path> files = Files.list(page)) {
+        try (Stream<Path> files = Files.walk(page).filter(Files::isRegularFile)) {
             for (Path file : files.toList()) {
-                assertThat(StaticFiles.find(file.getFileName().toString()))
+                assertThat(StaticFiles.find(page.relativize(file).toString()))
                         .as(file.toString())
                         .isNotNull();
                 Matcher named = names.matcher(Files.readString(file));
                 while (named.find()) {
-                    assertThat(page.resolve(named.group(1))).exists();
+                    assertThat(file.resolveSibling(named.group(1))).exists();
                 }
             }
         }

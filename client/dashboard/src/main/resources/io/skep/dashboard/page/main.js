@@ -1,151 +1,113 @@
-// The frame of the page: what the address names is shown beside the shelf.
+// The entry point: draws the view that the location names, and handles the global keys.
 
-import { backupTrouble, watchBackups } from './backups.js';
-import { changed, cluster, follow, onChange, replicas } from './cluster.js';
-import { fill, h } from './dom.js';
-import { services } from './services.js';
-import { shelf } from './shelf.js';
-import { watchUsage } from './usage.js';
-import { count } from './words.js';
+import { byId, h, render } from './lib/dom.js';
+import { capitalize } from './lib/format.js';
+import { dropUnusedQueries, query } from './lib/query.js';
+import { onRedraw, redraw } from './lib/redraw.js';
+import { currentRoute, navigate } from './lib/route.js';
+import { cluster, followCluster } from './state/cluster.js';
+import { followUsage } from './state/usage.js';
+import { notFound, notice, pageHeader, whenLoaded } from './ui/components.js';
+import { enableHighlighting, highlightService } from './ui/highlight.js';
+import { sidebar } from './ui/shell.js';
+import overview from './views/overview.js';
 
-const bar = document.getElementById('bar');
-const shelfPart = document.getElementById('shelf');
-const book = document.getElementById('book');
-let search = '';
+/** @typedef {import('./lib/route.js').Route} Route */
+/** @typedef {(route: Route) => import('./lib/dom.js').Child} View */
 
-// What the first view does not need is loaded after it.
-const pages = { details: null, things: null, loads: false };
+/** Ages advance, and polled data is refreshed, at this interval. */
+const TICK_MILLIS = 1000;
 
-function loadPages() {
-  if (!pages.loads) {
-    pages.loads = true;
-    Promise.all([import('./details.js'), import('./things.js')]).then(([{ details }, { things }]) => {
-      Object.assign(pages, { details, things });
-      changed();
-    }, () => {
-      // As when a question cannot be asked: it is tried again with the next change.
-      pages.loads = false;
-    });
+/**
+ * The views other than the overview load on first use.
+ * @type {Map<string, {section: string, load: () => Promise<{default: View}>}>}
+ */
+const VIEWS = new Map([
+  ['nodes', { section: 'nodes', load: () => import('./views/nodes.js') }],
+  ['node', { section: 'nodes', load: () => import('./views/node.js') }],
+  ['services', { section: 'services', load: () => import('./views/services.js') }],
+  ['service', { section: 'services', load: () => import('./views/service.js') }],
+  ['task', { section: 'services', load: () => import('./views/task.js') }],
+  ['stacks', { section: 'stacks', load: () => import('./views/stacks.js') }],
+  ['stack', { section: 'stacks', load: () => import('./views/stack.js') }],
+  ['deploy', { section: 'stacks', load: () => import('./views/deploy.js') }],
+  ['jobs', { section: 'jobs', load: () => import('./views/jobs.js') }],
+  ['job', { section: 'jobs', load: () => import('./views/job.js') }],
+  ['volumes', { section: 'volumes', load: () => import('./views/volumes.js') }],
+  ['volume', { section: 'volumes', load: () => import('./views/volume.js') }],
+  ['registry', { section: 'registry', load: () => import('./views/registry.js') }],
+  ['resources', { section: 'resources', load: () => import('./views/resources.js') }],
+  ['events', { section: 'events', load: () => import('./views/events.js') }],
+]);
+
+const content = byId('content');
+let focusSearch = false;
+
+/** @param {Route} route */
+function page(route) {
+  const view = VIEWS.get(route.view);
+  if (!view) {
+    return route.view ? notFound('page', ['Overview']) : overview();
   }
+  const module = query(`view ${route.view}`, view.load, Infinity);
+  return module.data && cluster.loaded
+    ? module.data.default(route)
+    : [pageHeader({ title: capitalize(view.section) }), !cluster.error && whenLoaded({ error: module.error }, () => null)];
 }
-
-/** The address within the page: /kind/id/more. */
-const place = () => {
-  const [kind = '', id = '', more = ''] = location.hash.replace(/^#\/?/, '').split('/');
-  return { kind, id: decodeURIComponent(id), more };
-};
-
-function summary() {
-  if (cluster.trouble) {
-    return h('p', { class: 'summary trouble', role: 'alert' }, cluster.trouble);
-  }
-  if (!cluster.ready) {
-    return h('p', { class: 'summary' }, 'Loading …');
-  }
-  const nodes = [...cluster.nodes.values()];
-  const away = nodes.filter((node) => node.Status.State !== 'ready');
-  let running = 0;
-  let wanted = 0;
-  cluster.services.forEach((service) => {
-    running += Math.min(replicas(service).running, replicas(service).wanted);
-    wanted += replicas(service).wanted;
-  });
-  return h('p', { class: 'summary' },
-    count(nodes.length, 'node'), ...(away.length ? [', ', h('a', { href: `#/node/${away[0].ID}` }, `${away.length} not ready`)] : []), ' · ',
-    running === wanted ? `${count(wanted, 'task')} running` : h('strong', {}, `${running} of ${count(wanted, 'task')} running`),
-    ...backupTrouble());
-}
-
-const link = (address, text, kinds, kind) =>
-  h('a', { href: address, 'aria-current': kinds.includes(kind) ? 'page' : undefined }, text);
 
 function draw() {
-  const { kind, id, more } = place();
-  document.body.className = `${kind ? 'detail' : 'home'}${more ? ' reading' : ''}`;
-  fill(bar, [
-    h('a', { class: 'mark', href: '#/' }, 'Skep'),
-    summary(),
-    h('nav', { 'aria-label': 'Sections' },
-      link('#/', 'Services', ['', 'service', 'task', 'stack', 'node'], kind),
-      link('#/things', 'Resources', ['things'], kind)),
+  const route = currentRoute();
+  render(byId('sidebar'), sidebar(VIEWS.get(route.view)?.section ?? 'overview'));
+  render(content, [
+    cluster.error && notice('critical', capitalize(cluster.error), cluster.loaded && h('p', {}, 'What you see may be out of date.')),
+    h('div', { key: `${route.view} ${route.id}`, class: 'page' }, page(route)),
   ]);
-  if (!cluster.ready) {
-    return;
+  document.title = `${content.querySelector('h1')?.textContent} · Skep`;
+  if (focusSearch && searchField()) {
+    focusSearch = false;
+    searchField()?.focus();
   }
-  fill(shelfPart, shelf({ [kind]: id }));
-  if (kind === '') {
-    fill(book, [
-      h('div', { key: 'search', class: 'search' },
-        h('input', {
-          type: 'search', placeholder: 'Search services', 'aria-label': 'Search services by name or image', value: search,
-          oninput: (event) => { search = event.target.value; changed(); },
-        })),
-      services(search),
-    ]);
-  } else if (!pages.details) {
-    fill(book, [h('p', { key: 'coming' }, 'Loading …')]);
-  } else if (kind === 'things') {
-    fill(book, [pages.things()]);
-  } else {
-    fill(book, [h('article', { key: `${kind} ${id} ${more}` }, pages.details(kind, id, more))]);
-  }
-  mark();
-  loadPages();
+  dropUnusedQueries();
 }
 
-// Whoever points at a service, in the list or on the shelf, sees where its tasks are.
-let pointed = '';
-const marks = new CSSStyleSheet();
-document.adoptedStyleSheets = [marks];
+/** @returns {HTMLElement | null} */
+const searchField = () => content.querySelector('input[type=search]');
 
-function mark() {
-  const { kind, id } = place();
-  const service = pointed || (kind === 'service' ? id : kind === 'task' ? cluster.tasks.get(id)?.service ?? '' : '');
-  marks.replaceSync(/^\w+$/.test(service)
-    ? `.comb .cell:not([data-service="${service}"]) { opacity: .28 } tr[data-service="${service}"] { background: var(--touch) }`
-    : '');
-}
-
-function point(event) {
-  const service = event.target.closest?.('[data-service]')?.dataset.service ?? '';
-  if (service !== pointed) {
-    pointed = service;
-    mark();
-  }
-}
-
-document.addEventListener('pointerover', point);
-document.addEventListener('focusin', point);
-
-addEventListener('hashchange', () => {
-  pointed = '';
-  draw();
-  book.scrollTop = 0;
-  if (document.body.classList.contains('detail')) {
-    book.focus({ preventScroll: true });
-    scrollTo(0, 0);
-  }
-});
-
-addEventListener('keydown', (event) => {
-  if (event.target.matches('input, textarea, select') || event.ctrlKey || event.metaKey || event.altKey) {
+/** @param {KeyboardEvent} event */
+function onKey(event) {
+  const typing = event.target instanceof Element && event.target.matches('input, textarea, select');
+  if (typing || event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) {
     return;
   }
   if (event.key === '/') {
     event.preventDefault();
-    const field = document.querySelector('input[type=search]');
-    if (field) {
-      field.focus();
-    } else {
-      location.hash = '#/';
+    focusSearch = !searchField();
+    searchField()?.focus();
+    if (focusSearch) {
+      navigate('services');
     }
-  } else if (event.key === 'Escape' && !document.querySelector('dialog[open]') && place().kind) {
-    location.hash = '#/';
+  } else if (event.key === 'Escape') {
+    location.hash = content.querySelector('.back')?.getAttribute('href') ?? '#/';
   }
+}
+
+addEventListener('keydown', onKey);
+addEventListener('hashchange', () => {
+  document.querySelector('dialog')?.close();
+  highlightService('');
+  content.focus({ preventScroll: true });
+  scrollTo(0, 0);
+  draw();
+  document.querySelector('#sidebar [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+});
+byId('skip').addEventListener('click', (event) => {
+  event.preventDefault();
+  content.focus();
 });
 
-onChange(draw);
+followCluster();
+followUsage();
+enableHighlighting();
+onRedraw(draw);
 draw();
-follow();
-watchUsage();
-watchBackups();
+setInterval(redraw, TICK_MILLIS);

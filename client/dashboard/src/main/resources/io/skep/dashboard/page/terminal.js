@@ -1,7 +1,7 @@
 // A shell in a container: what its screen has as elements, and what is typed as bytes.
 
-import { call, get, terminal as connect } from './api.js';
-import { h, say } from './dom.js';
+import { call, get, openTerminal as connect } from './lib/api.js';
+import { announce as say } from './lib/dom.js';
 import { Screen } from './screen.js';
 
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh'];
@@ -59,7 +59,7 @@ function pieces(line, cursorAt) {
   return parts;
 }
 
-class TerminalView {
+export class TerminalView {
   constructor(node, task) {
     this.node = node;
     this.task = task;
@@ -328,14 +328,3 @@ class TerminalView {
     this.send(this.screen.bracketedPaste ? `\x1b[200~${text}\x1b[201~` : text);
   }
 }
-
-/** Returns a shell in the container of a task. */
-export const terminal = (task) => task ? h('div', {
-  key: 'terminal',
-  own: true,
-  class: 'reader terminal',
-  made: (node) => {
-    const view = new TerminalView(node, task);
-    node.leave = () => view.leave();
-  },
-}) : h('p', { key: 'terminal', class: 'empty' }, 'This task no longer exists.');

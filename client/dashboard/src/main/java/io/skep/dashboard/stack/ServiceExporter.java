@@ -1,0 +1,294 @@
+package io.skep.dashboard.stack;
+
+import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Converts a service spec back to a service of a Compose file. */
+final class ServiceExporter {
+    private static final long DEFAULT_FILE_MODE = 0444;
+
+    private final StackDeclarations declarations;
+    private final JsonView spec;
+    private final JsonView task;
+    private final JsonView container;
+
+    ServiceExporter(StackDeclarations declarations, JsonView spec) {
+        this.declarations = declarations;
+        this.spec = spec;
+        this.task = spec.at("TaskTemplate");
+        this.container = task.at("ContainerSpec");
+    }
+
+    String key() {
+        return declarations.shortName(spec.text("Name"));
+    }
+
+    ComposeMapping export() {
+        ComposeMapping service = new ComposeMapping()
+                .put("image", image())
+                .put("entrypoint", container.at("Command"))
+                .put("command", container.at("Args"))
+                .put("environment", environment())
+                .put(
+                        "ports",
+                        spec.list("EndpointSpec", "Ports").stream()
+                                .map(ServiceExporter::port)
+                                .toList())
+                .put(
+                        "volumes",
+                        container.list("Mounts").stream().map(this::mount).toList())
+                .put("secrets", fileReferences("secrets", "Secret"))
+                .put("configs", fileReferences("configs", "Config"));
+        addNetworks(service);
+        addProcessOptions(service);
+        return service.put("healthcheck", healthCheck(container.at("Healthcheck")))
+                .put(
+                        "logging",
+                        new ComposeMapping()
+                                .put("driver", task.at("LogDriver", "Name"))
+                                .put("options", task.at("LogDriver", "Options")))
+                .put("labels", StackDeclarations.ownLabels(container))
+                .put("deploy", deploy());
+    }
+
+    /** Prefers the name as the original file had it, unless the image has been changed since. */
+    private String image() {
+        String running = container.text("Image");
+        String original = spec.text("Labels", StackModel.IMAGE);
+        String tagged = running.replaceFirst("@.*", "");
+        return running.equals(original) || tagged.equals(original + ":latest") ? original : tagged;
+    }
+
+    private Map<String, @Nullable String> environment() {
+        Map<String, @Nullable String> variables = new LinkedHashMap<>();
+        for (JsonView variable : container.list("Env")) {
+            String[] parts = variable.text().split("=", 2);
+            variables.put(parts[0], parts.length > 1 ? parts[1] : null);
+        }
+        return variables;
+    }
+
+    private static Object port(JsonView port) {
+        long published = port.number("PublishedPort");
+        String protocol = port.text("Protocol");
+        if (!port.text("PublishMode").equals("host") && port.text("Name").isEmpty()) {
+            return (published == 0 ? "" : published + ":")
+                    + port.number("TargetPort")
+                    + (protocol.equals("tcp") ? "" : "/" + protocol);
+        }
+        return new ComposeMapping()
+                .put("name", port.text("Name"))
+                .put("target", port.number("TargetPort"))
+                .put("published", published)
+                .putUnless("tcp", "protocol", protocol)
+                .putUnless("ingress", "mode", port.text("PublishMode"));
+    }
+
+    private Object mount(JsonView mount) {
+        String type = mount.text("Type");
+        String target = mount.text("Target");
+        JsonView volume = mount.at("VolumeOptions");
+        JsonView bind = mount.at("BindOptions");
+        String source = type.equals("volume") && !mount.text("Source").isEmpty()
+                ? declarations.volume(mount.text("Source"), volume)
+                : mount.text("Source");
+        ComposeMapping options = new ComposeMapping()
+                .put("nocopy", volume.flag("NoCopy"))
+                .put("subpath", volume.text("Subpath"))
+                .put("propagation", bind.text("Propagation"))
+                .put("create_host_path", bind.flag("CreateMountpoint"))
+                .put("recursive", bind.flag("NonRecursive") ? "disabled" : "")
+                .putBytes("size", mount.number("TmpfsOptions", "SizeBytes"))
+                .put("mode", mount.number("TmpfsOptions", "Mode"));
+        boolean plainPaths = !source.isEmpty() && !(source + target).contains(":");
+        if (options.toMap().isEmpty() && plainPaths && Set.of("volume", "bind").contains(type)) {
+            return source + ":" + target + (mount.flag("ReadOnly") ? ":ro" : "");
+        }
+        return new ComposeMapping()
+                .put("type", type)
+                .put("source", source)
+                .put("target", target)
+                .put("read_only", mount.flag("ReadOnly"))
+                .put(type, options);
+    }
+
+    /** @param prefix of the fields of a reference, such as {@code SecretName} */
+    private List<Object> fileReferences(String section, String prefix) {
+        List<Object> references = new ArrayList<>();
+        for (JsonView reference : container.list(prefix + "s")) {
+            JsonView file = reference.at("File");
+            if (file.value() != null) {
+                String key = declarations.external(section, reference.text(prefix + "Name"));
+                ComposeMapping settings = new ComposeMapping()
+                        .put("source", key)
+                        .putUnless(key, "target", file.text("Name"))
+                        .putUnless("0", "uid", file.text("UID"))
+                        .putUnless("0", "gid", file.text("GID"))
+                        .putIf(
+                                file.number("Mode") != DEFAULT_FILE_MODE,
+                                "mode",
+                                "0" + Long.toOctalString(file.number("Mode")));
+                references.add(settings.toMap().size() == 1 ? key : settings);
+            }
+        }
+        return references;
+    }
+
+    private void addNetworks(ComposeMapping service) {
+        Map<String, ComposeMapping> attachments = new LinkedHashMap<>();
+        for (JsonView attachment : task.list("Networks")) {
+            String name = declarations.networkName(attachment.text("Target"));
+            if (Set.of("host", "bridge").contains(name)) {
+                service.put("network_mode", name);
+                return;
+            }
+            // A deployment adds the service's key as an alias.
+            List<JsonView> aliases = attachment.list("Aliases").stream()
+                    .filter(alias -> !alias.text().equals(key()))
+                    .toList();
+            attachments.put(
+                    declarations.network(attachment.text("Target")),
+                    new ComposeMapping().put("aliases", aliases).put("driver_opts", attachment.at("DriverOpts")));
+        }
+        if (attachments.values().stream().anyMatch(settings -> !settings.toMap().isEmpty())) {
+            service.put("networks", attachments);
+        } else if (!attachments.keySet().equals(Set.of("default"))) {
+            service.put("networks", List.copyOf(attachments.keySet()));
+        }
+    }
+
+    private void addProcessOptions(ComposeMapping service) {
+        Map<String, ComposeMapping> ulimits = new LinkedHashMap<>();
+        for (JsonView limit : container.list("Ulimits")) {
+            ulimits.put(
+                    limit.text("Name"),
+                    new ComposeMapping().putPresent("soft", limit.at("Soft")).putPresent("hard", limit.at("Hard")));
+        }
+        service.put("hostname", container.at("Hostname"))
+                .put("user", container.at("User"))
+                .put("working_dir", container.at("Dir"))
+                .putPresent("init", container.at("Init"))
+                .put("tty", container.at("TTY"))
+                .put("stdin_open", container.at("OpenStdin"))
+                .put("read_only", container.at("ReadOnly"))
+                .put("stop_signal", container.at("StopSignal"))
+                .putPresentDuration("stop_grace_period", container.at("StopGracePeriod"))
+                .put(
+                        "extra_hosts",
+                        container.list("Hosts").stream()
+                                .flatMap(line -> hostEntries(line.text()))
+                                .toList())
+                .put("dns", container.at("DNSConfig", "Nameservers"))
+                .put("dns_search", container.at("DNSConfig", "Search"))
+                .put("dns_opt", container.at("DNSConfig", "Options"))
+                .put("cap_add", container.at("CapabilityAdd"))
+                .put("cap_drop", container.at("CapabilityDrop"))
+                .put("security_opt", securityOptions(container.at("Privileges")))
+                .put("sysctls", container.at("Sysctls"))
+                .put("ulimits", ulimits)
+                .put("oom_score_adj", container.at("OomScoreAdj"))
+                .putUnless("default", "isolation", container.text("Isolation"));
+    }
+
+    /** @param line as in {@code /etc/hosts}: an address and its names */
+    private static Stream<String> hostEntries(String line) {
+        List<String> words = List.of(line.split("\\s+", -1));
+        return words.stream().skip(1).map(name -> name + ":" + words.getFirst());
+    }
+
+    private static List<String> securityOptions(JsonView privileges) {
+        List<String> options = new ArrayList<>();
+        if (privileges.flag("NoNewPrivileges")) {
+            options.add("no-new-privileges");
+        }
+        privileges.texts("SELinuxContext").forEach((part, value) -> {
+            if (!value.isEmpty()) {
+                options.add("label=" + part.toLowerCase(Locale.ROOT) + ":" + value);
+            }
+        });
+        return options;
+    }
+
+    private static ComposeMapping healthCheck(JsonView check) {
+        return new ComposeMapping()
+                .put("test", check.at("Test"))
+                .putDuration("interval", check.number("Interval"))
+                .putDuration("timeout", check.number("Timeout"))
+                .putDuration("start_period", check.number("StartPeriod"))
+                .putDuration("start_interval", check.number("StartInterval"))
+                .put("retries", check.at("Retries"));
+    }
+
+    private ComposeMapping deploy() {
+        JsonView mode = spec.at("Mode");
+        JsonView placement = task.at("Placement");
+        JsonView restart = task.at("RestartPolicy");
+        return new ComposeMapping()
+                .put("mode", mode.at("Global").value() == null ? "" : "global")
+                .put("mode", mode.at("GlobalJob").value() == null ? "" : "global-job")
+                .put("mode", mode.at("ReplicatedJob").value() == null ? "" : "replicated-job")
+                .putPresent("replicas", mode.at("Replicated", "Replicas"))
+                .putPresent("replicas", mode.at("ReplicatedJob", "TotalCompletions"))
+                .putUnless("vip", "endpoint_mode", spec.text("EndpointSpec", "Mode"))
+                .put(
+                        "placement",
+                        new ComposeMapping()
+                                .put("constraints", placement.at("Constraints"))
+                                .put(
+                                        "preferences",
+                                        placement.list("Preferences").stream()
+                                                .map(preference ->
+                                                        Map.of("spread", preference.text("Spread", "SpreadDescriptor")))
+                                                .toList())
+                                .put("max_replicas_per_node", placement.at("MaxReplicas")))
+                .put(
+                        "resources",
+                        new ComposeMapping()
+                                .put("limits", resources(task.at("Resources", "Limits")))
+                                .put("reservations", resources(task.at("Resources", "Reservations"))))
+                .put(
+                        "restart_policy",
+                        new ComposeMapping()
+                                .put("condition", restart.at("Condition"))
+                                .putPresentDuration("delay", restart.at("Delay"))
+                                .put("max_attempts", restart.at("MaxAttempts"))
+                                .putPresentDuration("window", restart.at("Window")))
+                .put("update_config", updatePolicy(spec.at("UpdateConfig")))
+                .put("rollback_config", updatePolicy(spec.at("RollbackConfig")))
+                .put("labels", StackDeclarations.ownLabels(spec));
+    }
+
+    private static ComposeMapping resources(JsonView resources) {
+        List<ComposeMapping> generic = resources.list("GenericResources").stream()
+                .map(resource -> resource.at("DiscreteResourceSpec"))
+                .filter(resource -> resource.value() != null)
+                .map(resource -> new ComposeMapping()
+                        .put(
+                                "discrete_resource_spec",
+                                Map.of("kind", resource.text("Kind"), "value", resource.number("Value"))))
+                .toList();
+        return new ComposeMapping()
+                .putCpus("cpus", resources.number("NanoCPUs"))
+                .putBytes("memory", resources.number("MemoryBytes"))
+                .put("pids", resources.at("Pids"))
+                .put("generic_resources", generic);
+    }
+
+    private static ComposeMapping updatePolicy(JsonView policy) {
+        return new ComposeMapping()
+                .putPresent("parallelism", policy.at("Parallelism"))
+                .putDuration("delay", policy.number("Delay"))
+                .putUnless("pause", "failure_action", policy.text("FailureAction"))
+                .putDuration("monitor", policy.number("Monitor"))
+                .put("max_failure_ratio", policy.at("MaxFailureRatio"))
+                .putUnless("stop-first", "order", policy.text("Order"));
+    }
+}

@@ -1,0 +1,119 @@
+package io.skep.dashboard.stack;
+
+import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The top-level networks, volumes, secrets and configs of an exported stack. Each method returns the key to use. */
+final class StackDeclarations {
+    private static final List<String> SECTIONS = List.of("networks", "volumes", "secrets", "configs");
+
+    private final String stack;
+    private final Map<String, JsonView> networksByIdAndName = new HashMap<>();
+    private final Map<String, Map<String, ComposeMapping>> sections = new HashMap<>();
+    private final Map<List<String>, String> keysBySectionAndName = new HashMap<>();
+
+    StackDeclarations(String stack, List<JsonView> networks) {
+        this.stack = stack;
+        for (JsonView network : networks) {
+            networksByIdAndName.put(network.text("Id"), network);
+            networksByIdAndName.put(network.text("Name"), network);
+        }
+    }
+
+    /** Returns a name without the stack's prefix. */
+    String shortName(String name) {
+        return name.startsWith(stack + "_") ? name.substring(stack.length() + 1) : name;
+    }
+
+    /** Returns an object's labels without those that a deployment adds. */
+    static Map<String, String> ownLabels(JsonView object) {
+        Map<String, String> labels = object.texts("Labels");
+        labels.remove(StackModel.NAMESPACE);
+        labels.remove(StackModel.IMAGE);
+        return labels;
+    }
+
+    String networkName(String target) {
+        JsonView network = networksByIdAndName.get(target);
+        return network == null ? target : network.text("Name");
+    }
+
+    String network(String target) {
+        JsonView network = networksByIdAndName.get(target);
+        if (network == null || !belongsToStack(network)) {
+            return external("networks", networkName(target));
+        }
+        Map<String, String> options = network.texts("Options");
+        options.remove("com.docker.network.driver.overlay.vxlanid_list");
+        return owned(
+                "networks",
+                network.text("Name"),
+                new ComposeMapping()
+                        .putUnless("overlay", "driver", network.text("Driver"))
+                        .put("driver_opts", options)
+                        .put("attachable", network.flag("Attachable"))
+                        .put("internal", network.flag("Internal"))
+                        .put("enable_ipv6", network.flag("EnableIPv6"))
+                        .put("labels", ownLabels(network)));
+    }
+
+    /** @param options the {@code VolumeOptions} of a mount */
+    String volume(String name, JsonView options) {
+        if (!belongsToStack(options)) {
+            return external("volumes", name);
+        }
+        return owned(
+                "volumes",
+                name,
+                new ComposeMapping()
+                        .put("driver", options.text("DriverConfig", "Name"))
+                        .put("driver_opts", options.at("DriverConfig", "Options"))
+                        .put("labels", ownLabels(options)));
+    }
+
+    /** Secrets and configs are always external, so that the file needs no content. */
+    String external(String section, String name) {
+        return keysBySectionAndName.computeIfAbsent(List.of(section, name), _ -> {
+            String key = freeKey(section, name);
+            section(section).put(key, new ComposeMapping().put("external", true).putUnless(key, "name", name));
+            return key;
+        });
+    }
+
+    private String owned(String section, String name, ComposeMapping settings) {
+        return keysBySectionAndName.computeIfAbsent(List.of(section, name), _ -> {
+            String key = freeKey(section, name);
+            section(section).put(key, settings.putUnless(stack + "_" + key, "name", name));
+            return key;
+        });
+    }
+
+    private String freeKey(String section, String name) {
+        String wanted = shortName(name).replaceAll("[^A-Za-z0-9._-]", "-");
+        String key = wanted;
+        for (int suffix = 2; section(section).containsKey(key); suffix++) {
+            key = wanted + "-" + suffix;
+        }
+        return key;
+    }
+
+    private Map<String, ComposeMapping> section(String name) {
+        return sections.computeIfAbsent(name, _ -> new TreeMap<>());
+    }
+
+    private boolean belongsToStack(JsonView object) {
+        return object.text("Labels", StackModel.NAMESPACE).equals(stack);
+    }
+
+    void addTo(ComposeMapping file) {
+        section("networks")
+                .entrySet()
+                .removeIf(entry -> entry.getKey().equals("default")
+                        && entry.getValue().toMap().isEmpty());
+        SECTIONS.forEach(name -> file.put(name, section(name)));
+    }
+}

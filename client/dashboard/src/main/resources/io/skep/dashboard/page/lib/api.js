@@ -1,0 +1,137 @@
+// The client of the dashboard's server, which proxies the Docker API and runs Compose deployments.
+
+const API_ROOT = 'api/v1.44/';
+
+/** @typedef {Record<string, string | number | boolean | object | undefined>} Parameters */
+
+export class ApiError extends Error {
+  /**
+   * @param {number} status 0 if the dashboard's server is unreachable
+   * @param {string} message
+   */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/**
+ * Returns whether a request failed because the manager is a Docker Engine or an older version of Skep.
+ * @param {unknown} error
+ */
+export const isUnsupported = (error) => error instanceof ApiError && error.status === 404 && error.message.includes('page not found');
+
+/** @param {Parameters} parameters objects are sent as JSON */
+function queryString(parameters) {
+  const search = new URLSearchParams();
+  for (const [name, value] of Object.entries(parameters)) {
+    if (value !== undefined) {
+      search.set(name, typeof value === 'object' ? JSON.stringify(value) : String(value));
+    }
+  }
+  return search.size ? `?${search}` : '';
+}
+
+/** @param {Response} response */
+async function readError(response) {
+  const text = await response.text();
+  if (response.status === 403 && text === '') {
+    return 'This session belongs to an earlier run of skep dashboard. Open the URL that it prints now.';
+  }
+  try {
+    return String(JSON.parse(text).message ?? text);
+  } catch {
+    return text || `HTTP status ${response.status}`;
+  }
+}
+
+/**
+ * @param {string} method
+ * @param {string} url
+ * @param {unknown} [body]
+ * @param {AbortSignal} [signal]
+ */
+async function send(method, url, body, signal) {
+  const content = body === undefined ? {} : { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+  const response = await fetch(url, { method, signal, ...content }).catch((error) => {
+    throw signal?.aborted ? error : new ApiError(0, 'skep dashboard is not running. Start it again.');
+  });
+  if (!response.ok) {
+    throw new ApiError(response.status, await readError(response));
+  }
+  return response;
+}
+
+/**
+ * @param {string} method
+ * @param {string} path
+ * @param {Parameters} [parameters]
+ * @param {unknown} [body]
+ * @param {AbortSignal} [signal]
+ */
+export const call = (method, path, parameters = {}, body = undefined, signal = undefined) =>
+  send(method, API_ROOT + path + queryString(parameters), body, signal);
+
+/**
+ * @param {string} path
+ * @param {Parameters} [parameters]
+ * @returns {Promise<any>}
+ */
+export const get = async (path, parameters) => (await call('GET', path, parameters)).json();
+
+/**
+ * @param {string} path
+ * @param {unknown} body
+ * @param {Parameters} [parameters]
+ * @returns {Promise<any>}
+ */
+export const post = async (path, body, parameters) => JSON.parse((await (await call('POST', path, parameters, body)).text()) || '{}');
+
+/**
+ * @param {'export' | 'plan' | 'deploy'} operation
+ * @param {object} request
+ * @returns {Promise<any>}
+ */
+export const compose = async (operation, request) => (await send('POST', `compose/${operation}`, request)).json();
+
+/**
+ * Reads a streaming response until it ends or the signal aborts it.
+ * @param {string} path
+ * @param {Parameters} parameters
+ * @param {AbortSignal} signal
+ * @param {(bytes: Uint8Array, contentType: string) => void} onChunk
+ */
+export async function streamBytes(path, parameters, signal, onChunk) {
+  const response = await call('GET', path, parameters, undefined, signal);
+  const reader = /** @type {ReadableStream<Uint8Array>} */ (response.body).getReader();
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    onChunk(chunk.value, response.headers.get('Content-Type') ?? '');
+  }
+}
+
+/**
+ * Reads a stream with one JSON object per line.
+ * @param {string} path
+ * @param {Parameters} parameters
+ * @param {AbortSignal} signal
+ * @param {(object: any) => void} onObject
+ */
+export function streamJson(path, parameters, signal, onObject) {
+  const decoder = new TextDecoder();
+  let partial = '';
+  return streamBytes(path, parameters, signal, (bytes) => {
+    const lines = (partial + decoder.decode(bytes, { stream: true })).split('\n');
+    partial = lines.pop() ?? '';
+    lines.filter((line) => line.trim()).forEach((line) => onObject(JSON.parse(line)));
+  });
+}
+
+/**
+ * Starts an exec process. The WebSocket's messages are the bytes of its terminal.
+ * @param {string} execId
+ */
+export function openTerminal(execId) {
+  const url = new URL(`${API_ROOT}exec/${encodeURIComponent(execId)}/start`, document.baseURI);
+  url.protocol = 'ws:';
+  return Object.assign(new WebSocket(url), { binaryType: 'arraybuffer' });
+}

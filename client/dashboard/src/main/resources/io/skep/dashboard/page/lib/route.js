@@ -1,0 +1,26 @@
+// The location within the dashboard: #/VIEW/ID/TAB.
+
+/** @typedef {{view: string, id: string, tab: string}} Route */
+
+/** @param {string} part */
+function decode(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
+/** @returns {Route} */
+export function currentRoute() {
+  const [view = '', id = '', tab = ''] = location.hash.replace(/^#\/?/, '').split('/').map(decode);
+  return { view, id, tab };
+}
+
+/** @param {string[]} parts */
+export const routeTo = (...parts) => `#/${parts.map(encodeURIComponent).join('/')}`;
+
+/** @param {string[]} parts */
+export function navigate(...parts) {
+  location.hash = routeTo(...parts);
+}

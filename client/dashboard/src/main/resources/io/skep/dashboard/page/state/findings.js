@@ -1,0 +1,42 @@
+// The findings of skep status.
+
+import { get, isUnsupported } from '../lib/api.js';
+import { query } from '../lib/query.js';
+import { cluster } from './cluster.js';
+import { nodeName, serviceError, serviceStatus } from './model.js';
+
+/**
+ * Derives the most important findings for a manager without /skep/status.
+ * @returns {Promise<Api.Status>}
+ */
+async function deriveStatus() {
+  /** @type {Api.Condition[]} */
+  const conditions = await get('skep/conditions').then((response) => response.Conditions ?? [], () => []);
+  const ownNodeId = conditions.length > 0 ? (await get('info')).Swarm.NodeID : '';
+  const nodes = [...cluster.nodes.values()];
+  /** @type {Api.Finding[]} */
+  const findings = [];
+  for (const { ID, Status } of nodes.filter((node) => node.Status.State !== 'ready')) {
+    findings.push({ Severity: 'critical', Kind: 'node', ObjectType: 'node', ID, Name: nodeName(ID), Message: `is ${Status.State}` });
+  }
+  for (const service of cluster.services.values()) {
+    const { tone, label } = serviceStatus(service);
+    if (tone === 'critical' || tone === 'warning') {
+      const Details = [serviceError(service)];
+      findings.push({ Severity: tone, Kind: 'service', ObjectType: 'service', ID: service.ID, Name: service.Spec.Name, Message: label, Details });
+    }
+  }
+  for (const { Node, Message, Fix } of conditions) {
+    const ID = nodes.find((node) => nodeName(node.ID) === Node)?.ID ?? ownNodeId;
+    findings.push({ Severity: 'warning', Kind: 'condition', ObjectType: 'node', ID, Name: nodeName(ID), Message, Details: Fix?.split('\n') });
+  }
+  return { Findings: findings };
+}
+
+/** @returns {Promise<Api.Status>} */
+const loadStatus = () => get('skep/status').catch((error) => (isUnsupported(error) ? deriveStatus() : Promise.reject(error)));
+
+export const clusterStatus = () => query('status', loadStatus, 4000, String(cluster.loaded));
+
+/** @param {string} id of a node, service or volume */
+export const findingsAbout = (id) => clusterStatus().data?.Findings.filter((finding) => finding.ID === id) ?? [];

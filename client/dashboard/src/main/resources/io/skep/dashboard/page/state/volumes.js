@@ -1,0 +1,69 @@
+// The volumes of all nodes, and the backup settings.
+
+import { get, isUnsupported } from '../lib/api.js';
+import { poll, query } from '../lib/query.js';
+import { ADMIN_ONLY, denialReason } from './permissions.js';
+
+/** Measuring walks every file on every node, so sizes are read apart from the list, and less often. */
+const SIZES_MAX_AGE_MILLIS = 60_000;
+
+/** @type {Record<string, import('./model.js').Tone>} */
+const TONES = { current: 'ok', moving: 'busy', held: 'busy', ambiguous: 'critical', missing: 'critical', unavailable: 'critical' };
+
+/** @typedef {import('../lib/query.js').Result<{Volumes: Api.Volume[], Warnings?: string[]}>} VolumeList */
+
+/** A manager without /skep/volumes knows only its own volumes. */
+async function loadManagerVolumes() {
+  const [{ Volumes }, { Name: Node, Swarm: { NodeID } }] = await Promise.all([get('volumes'), get('info')]);
+  return {
+    Volumes: (Volumes ?? []).map((/** @type {{Name: string}} */ { Name }) =>
+      ({ Name, Kind: 'local', Services: [], Copies: [{ Node, NodeID, Status: 'unpinned' }] })),
+    Warnings: ['this manager lists only its own volumes'],
+  };
+}
+
+/** @returns {VolumeList} */
+export const volumeList = () =>
+  query('volumes', () => get('skep/volumes').catch((error) => (isUnsupported(error) ? loadManagerVolumes() : Promise.reject(error))), 4000);
+
+/**
+ * Returns a function that finds the size of a volume's copy on a node, once that is measured.
+ * @returns {(name: string, nodeId: string | undefined) => number | undefined}
+ */
+export function volumeSizes() {
+  /** @type {VolumeList} */
+  const { data } = poll('skep/volumes', { size: true }, SIZES_MAX_AGE_MILLIS);
+  const copies = new Map(data?.Volumes.map((volume) => [volume.Name, volume.Copies]));
+  return (name, nodeId) => copies.get(name)?.find((copy) => copy.NodeID === nodeId)?.Size;
+}
+
+/** @returns {import('../lib/query.js').Result<Api.BackupStatus>} */
+export const backupStatus = () => (denialReason(ADMIN_ONLY) === '' ? poll('skep/backup') : {});
+
+/**
+ * Returns the snapshots of a volume, newest first.
+ * @param {string} name
+ * @returns {import('../lib/query.js').Result<Api.Snapshot[]>}
+ */
+export function snapshotsOf(name) {
+  /** @type {import('../lib/query.js').Result<{Snapshots: Api.Snapshot[]}>} */
+  const { data, error } = poll('skep/backup/snapshots', {}, 60_000);
+  return { error, data: data?.Snapshots.filter(({ Tag }) => Tag === `volume=${name}`).sort((a, b) => Date.parse(b.Time) - Date.parse(a.Time)) };
+}
+
+/** @param {Api.Volume} volume */
+export const activeMove = ({ Move }) => (Move && !['completed', 'failed', 'cancelled'].includes(Move.Phase) ? Move : undefined);
+
+/**
+ * @param {string} label a status of docs/guides/volumes.md
+ * @returns {import('./model.js').Status}
+ */
+export const copyStatus = (label) => ({ label, tone: TONES[label] ?? 'neutral' });
+
+/** @param {Api.Volume} volume */
+export function volumeStatus({ Kind, NodeID, Copies }) {
+  if (Kind === 'pinned') {
+    return copyStatus(Copies.find((copy) => copy.NodeID === NodeID)?.Status ?? (Copies.length > 0 ? Copies[0].Status : 'unassigned'));
+  }
+  return copyStatus(Kind === 'shared' ? 'current' : 'unpinned');
+}

@@ -1,0 +1,24 @@
+// Problems with their fixes, as skep status reports them.
+
+import { h } from '../lib/dom.js';
+import { capitalize } from '../lib/format.js';
+import { code, commandLine, link } from './components.js';
+import { icon } from './icons.js';
+
+/** @param {Api.Hint[]} [hints] */
+export const hintList = (hints = []) => hints.map((hint) =>
+  h('div', { class: 'hint' }, h('p', {}, capitalize(hint.Text)), hint.Command && commandLine(hint.Command)));
+
+/** @param {Api.Finding} finding */
+function findingItem({ Severity, Kind, ObjectType, ID, Name, Message, Details = [], Hints = [] }) {
+  const subject = Name && (ObjectType ? link(Name, ObjectType, ID || Name) : code(Name));
+  return h('li', { class: Severity },
+    icon(Severity),
+    h('div', {},
+      h('p', {}, h('span', { class: 'visually-hidden' }, `${Severity}: `), subject && [h('b', {}, subject), ' '], Message),
+      Details.map((line) => h('p', { class: 'quiet' }, line)),
+      Hints.length > 0 && h('details', { key: `${Kind} ${ID}` }, h('summary', {}, 'How to fix'), hintList(Hints))));
+}
+
+/** @param {Api.Finding[]} findings */
+export const findingsList = (findings) => h('ul', { class: 'findings' }, findings.map(findingItem));

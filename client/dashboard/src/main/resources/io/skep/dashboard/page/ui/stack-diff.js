@@ -1,0 +1,43 @@
+// What a deployment would change.
+
+import { h } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { badge, code, notice, quiet } from './components.js';
+
+const TASKS_SHOWN = 10;
+
+/** @type {Record<string, import('../state/model.js').Tone>} */
+const TONES = { create: 'ok', update: 'warning', remove: 'critical' };
+
+/** @param {Api.StackChange} change */
+const changeItem = ({ Kind, Name, Action, Fields, RestartedTasks }) => h('li', { key: `${Kind} ${Name}` },
+  h('p', {}, badge({ label: Action, tone: TONES[Action] }), ` ${Kind} `, h('b', {}, Name)),
+  Fields.length > 0 && h('div', { class: 'diff' }, Fields.map(({ Path, Before, After }) => [
+    Before !== '' && h('del', {}, `- ${Path}: ${Before}`),
+    After !== '' && h('ins', {}, `+ ${Path}: ${After}`),
+  ])),
+  RestartedTasks.length > 0 && h('p', { class: 'quiet' },
+    `Restarts ${plural(RestartedTasks.length, 'task')}: ${RestartedTasks.slice(0, TASKS_SHOWN).join(', ')}${RestartedTasks.length > TASKS_SHOWN ? ' …' : ''}`));
+
+/**
+ * @param {'busy' | 'critical'} tone
+ * @param {Api.StackPlan['Diagnostics']} entries
+ */
+const diagnostics = (tone, entries) => entries.length > 0 && notice(tone, h('div', { class: 'prose' },
+  entries.map(({ Location, Key, Message }) => h('p', {}, Location && [code(Location), ' '], Key && [h('b', {}, Key), ': '], Message))));
+
+/** @param {Api.StackPlan} plan */
+export const effectiveChanges = (plan) => plan.Changes.filter((change) => change.Action !== 'unchanged');
+
+/** @param {Api.StackPlan} plan */
+export function stackDiff(plan) {
+  const changes = effectiveChanges(plan);
+  const unchanged = plan.Changes.length - changes.length;
+  return [
+    diagnostics('critical', plan.Diagnostics.filter((entry) => entry.Severity !== 'note')),
+    plan.Valid && changes.length === 0 && notice('ok', 'No changes: the stack already matches this file.'),
+    changes.length > 0 && h('ul', { class: 'changes' }, changes.map(changeItem)),
+    changes.length > 0 && unchanged > 0 && h('p', {}, quiet(`${plural(unchanged, 'object')} unchanged.`)),
+    diagnostics('busy', plan.Diagnostics.filter((entry) => entry.Severity === 'note')),
+  ];
+}

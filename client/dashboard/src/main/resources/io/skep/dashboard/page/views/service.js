@@ -1,0 +1,68 @@
+// One service: its diagnosis, update progress, tasks, settings and logs.
+
+import { serviceActions } from '../actions/service-actions.js';
+import { h } from '../lib/dom.js';
+import { capitalize, compareText, plural } from '../lib/format.js';
+import { cluster } from '../state/cluster.js';
+import { findingsAbout } from '../state/findings.js';
+import { isCurrent, isJob, newestFirst, nodeName, replicaCounts, serviceStatus, stackOf, tasksOfService, updateProgress } from '../state/model.js';
+import { actionBar } from '../ui/action-dialog.js';
+import { bar, card, columns, joined, link, notFound, notice, pageHeader, quiet, relativeTime, tabs } from '../ui/components.js';
+import { diagnosis } from '../ui/diagnosis.js';
+import { logViewer } from '../ui/log-viewer.js';
+import { environmentCard, settingsCard } from '../ui/service-settings.js';
+import { taskTable } from '../ui/task-table.js';
+import { usageCard } from '../ui/usage-charts.js';
+
+const PARENT = ['All services', 'services'];
+
+/** @param {Api.Service} service */
+function updateCard(service) {
+  const update = updateProgress(service);
+  if (!update) {
+    return service.UpdateStatus?.State === 'rollback_completed' &&
+      notice('busy', 'The last update was rolled back ', relativeTime(service.UpdateStatus.CompletedAt), '.');
+  }
+  return card({ title: capitalize(update.status.label), aside: quiet('started ', relativeTime(update.startedAt)) },
+    h('div', { class: 'body prose' },
+      h('p', {}, h('b', {}, `${update.done} of ${plural(update.total, 'task')} replaced`), ' ', quiet(update.message)),
+      bar(update.done / update.total, update.status.tone)));
+}
+
+/** @param {Api.Service} service */
+function details(service) {
+  const tasks = tasksOfService(service.ID);
+  const current = tasks.filter(isCurrent).sort((a, b) => a.slot - b.slot || compareText(nodeName(a.nodeId), nodeName(b.nodeId)));
+  const past = newestFirst(tasks.filter((task) => !isCurrent(task)));
+  const { running, desired } = replicaCounts(service);
+  const unhealthy = (running < desired && !isJob(service)) || serviceStatus(service).tone === 'critical' || findingsAbout(service.ID).length > 0;
+  return [
+    updateCard(service),
+    unhealthy && diagnosis('service', service.ID, tasks),
+    columns([
+      card('Tasks', taskTable(current)),
+      usageCard(service.ID),
+      past.length > 0 && card('Task history', taskTable(past, { history: true })),
+      environmentCard(service),
+    ], [settingsCard(service)]),
+  ];
+}
+
+/** @param {import('../lib/route.js').Route} route */
+export default function servicePage(route) {
+  const service = cluster.services.get(route.id);
+  if (!service) {
+    return notFound('service', PARENT);
+  }
+  const { running, desired } = replicaCounts(service);
+  const stack = stackOf(service);
+  const subtitle = joined([
+    isJob(service) ? link('Runs of this job', 'job', service.ID) : `${running} of ${plural(desired, 'task')} running`,
+    stack && ['stack ', link(stack, 'stack', stack)],
+  ], ' · ');
+  return [
+    pageHeader({ title: service.Spec.Name, parent: PARENT, status: serviceStatus(service), subtitle, actions: actionBar(serviceActions(service)) }),
+    tabs(route, { '': 'Details', logs: 'Logs' }),
+    route.tab === 'logs' ? logViewer('service', service.ID) : details(service),
+  ];
+}

@@ -1,0 +1,83 @@
+// One volume: its move, its copies and its snapshots.
+
+import { volumeActions } from '../actions/volume-actions.js';
+import { h } from '../lib/dom.js';
+import { capitalize, formatBytes, formatDateTime } from '../lib/format.js';
+import { activeMove, backupStatus, copyStatus, snapshotsOf, volumeList, volumeSizes, volumeStatus } from '../state/volumes.js';
+import { actionBar } from '../ui/action-dialog.js';
+import { badge, bar, card, code, columns, labelLines, link, notFound, notice, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
+import { serviceLinks } from '../ui/service-table.js';
+import { table } from '../ui/table.js';
+
+const PARENT = ['All volumes', 'volumes'];
+
+/** @param {Api.Volume} volume */
+function moveCard(volume) {
+  const move = activeMove(volume);
+  if (!move) {
+    return volume.Move?.Phase === 'failed' && notice('warning', `The last move, to ${volume.Move.To}, failed: ${volume.Move.Error}`);
+  }
+  return card({ title: `Moving from ${move.From} to ${move.To}`, aside: quiet('started ', relativeTime(move.StartedAt)) },
+    h('div', { class: 'body prose' }, h('p', {}, capitalize(move.Message)), bar(move.Progress.Bytes / move.Progress.TotalBytes, 'busy')));
+}
+
+/** @param {Api.Volume} volume */
+function copyTable({ Name, Copies }) {
+  const sizeOnNode = volumeSizes();
+  return table({
+    label: 'Copies',
+    rows: Copies.map((copy) => ({ ...copy, Size: sizeOnNode(Name, copy.NodeID) })),
+    key: (copy) => copy.NodeID,
+    whenEmpty: 'No node has a copy of its own.',
+    columns: [
+      { title: 'Node', cell: (copy) => link(copy.Node, 'node', copy.NodeID) },
+      { title: 'Status', cell: (copy) => badge(copyStatus(copy.Status)) },
+      { title: 'Expires', cell: (copy) => relativeTime(copy.ExpiresAt) },
+      { title: 'Size', style: 'number', cell: (copy) => copy.Size !== undefined && formatBytes(copy.Size) },
+    ],
+  });
+}
+
+/** @param {Api.Snapshot[]} snapshots */
+const snapshotTable = (snapshots) => table({
+  label: 'Snapshots',
+  rows: snapshots,
+  key: (snapshot) => snapshot.Snapshot,
+  pageSize: 20,
+  whenEmpty: 'No snapshots yet.',
+  columns: [
+    { title: 'Time', cell: (snapshot) => formatDateTime(snapshot.Time) },
+    { title: 'ID', cell: (snapshot) => code(snapshot.Snapshot) },
+    { title: 'Age', style: 'number', cell: (snapshot) => relativeTime(snapshot.Time) },
+  ],
+});
+
+/** @param {Api.Volume} volume */
+const details = (volume) => [
+  pageHeader({ title: volume.Name, parent: PARENT, status: volumeStatus(volume), actions: actionBar(volumeActions(volume)) }),
+  moveCard(volume),
+  columns([
+    card('Copies', copyTable(volume)),
+    volume.Kind !== 'local' && backupStatus().data?.Location && card('Snapshots', whenLoaded(snapshotsOf(volume.Name), snapshotTable)),
+  ], [
+    card('Details', properties([
+      ['Kind', volume.Kind],
+      ['Owner', volume.NodeID && link(volume.Node, 'node', volume.NodeID)],
+      ['Services', serviceLinks(volume.Services)],
+      ['Held for', volume.Hold?.Reason],
+      ['Last backup', relativeTime(volume.LastBackup?.Time) ?? quiet('never')],
+      ['Labels', labelLines(volume.Labels)],
+      ['Created', relativeTime(volume.CreatedAt)],
+    ])),
+  ]),
+];
+
+/** @param {import('../lib/route.js').Route} route */
+export default function volumePage({ id: name }) {
+  const list = volumeList();
+  if (!list.data) {
+    return [pageHeader({ title: name, parent: PARENT }), whenLoaded(list, () => null)];
+  }
+  const volume = list.data.Volumes.find((other) => other.Name === name);
+  return volume ? details(volume) : notFound('volume', PARENT);
+}

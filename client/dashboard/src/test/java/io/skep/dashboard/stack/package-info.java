@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.dashboard.stack;
+
+import org.jspecify.annotations.NullMarked;

@@ -292,7 +292,7 @@ class BackupRestoreTest {
         second.powerOff();
         worker.powerOff();
 
-        for (String command : manualCommands("## Restore everything")) {
+        for (String command : ManualPage.commands("operations/volume-backups.md", "## Restore everything")) {
             String local = command.replace("/mnt/backup/skep", repository.toString())
                     .replace("192.168.1.11", third.address())
                     .replace("oak", third.name());
@@ -317,18 +317,6 @@ class BackupRestoreTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** Returns the commands of a section of the manual, without its hidden steps. */
-    private static List<String> manualCommands(String heading) {
-        String page = read(Path.of(HOME, "docs/operations/volume-backups.md"));
-        int start = page.indexOf(heading);
-        String section = page.substring(start, page.indexOf("\n## ", start)).replaceAll("<!--.*-->", "");
-        List<String> commands = ManualPage.steps(heading, section).stream()
-                .map(ManualPage.Step::command)
-                .toList();
-        assertThat(commands).isNotEmpty();
-        return commands;
     }
 
     private static String definitions(LabHost manager) {

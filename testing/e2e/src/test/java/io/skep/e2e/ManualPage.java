@@ -1,5 +1,8 @@
 package io.skep.e2e;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -53,6 +56,17 @@ final class ManualPage {
         }
         page.requireNoMarkers(next);
         return page.steps;
+    }
+
+    /** Returns the commands of the first code block after a heading of a page in docs, whatever its markers say. */
+    static List<String> commands(String path, String heading) throws IOException {
+        String page = Files.readString(Path.of(System.getProperty("skep.home"), "docs", path));
+        List<Step> steps = steps(path, page.substring(page.indexOf(heading)).replaceAll("<!--.*-->", ""));
+        int block = steps.getFirst().line();
+        return steps.stream()
+                .filter(step -> step.line() == block)
+                .map(Step::command)
+                .toList();
     }
 
     /** Reads the element that starts at a line, and returns the line after it. */

@@ -48,6 +48,7 @@ class SharedVolumeFenceTest {
         startWriter("unfenced", killed);
         startWriter("stopped", stopped);
         writers.forEach((name, writer) -> assertThat(writer.awaitWrite(manager)).isNotEqualTo(manager));
+        assertThat(manager.skep("volume", "ls").expect()).containsPattern("stopped +shared +fence4 +current");
         onlyNodesWithTheMountQualify();
         onlyTheLeaseHolderWrites();
 

@@ -115,21 +115,36 @@ final class SqliteWriter {
         return row.substring(row.indexOf('|') + 1);
     }
 
-    /** Returns the rows of the database that the running task on a host uses, after an integrity check. */
+    /**
+     * Returns the rows of the database that the running task on a host uses, after an integrity check. It waits while a
+     * backup has paused the task, or the task is being replaced.
+     */
     List<String> rows(LabHost host) {
-        String container = host.docker("ps", "-q", "-f", "label=com.docker.swarm.service.name=" + service)
-                .expect();
-        List<String> lines = host.docker(
-                        "exec",
-                        container,
-                        "sqlite3",
-                        "-cmd",
-                        ".timeout 5000",
-                        "/data/db",
-                        "pragma integrity_check; select * from rows")
-                .lines();
+        List<Shell.Result> attempts = new ArrayList<>();
+        Await.until(
+                "the database of " + service + " is read on " + host.name(),
+                LabSwarm.SOON,
+                () -> {
+                    attempts.add(query(host));
+                    return attempts.getLast().status() == 0;
+                },
+                () -> attempts.getLast().err());
+        List<String> lines = attempts.getLast().lines();
         assertThat(lines).first().isEqualTo("ok");
         return lines.subList(1, lines.size());
+    }
+
+    private Shell.Result query(LabHost host) {
+        String container = host.docker("ps", "-q", "-f", "label=com.docker.swarm.service.name=" + service)
+                .expect();
+        return host.docker(
+                "exec",
+                container,
+                "sqlite3",
+                "-cmd",
+                ".timeout 5000",
+                "/data/db",
+                "pragma integrity_check; select * from rows");
     }
 
     /**

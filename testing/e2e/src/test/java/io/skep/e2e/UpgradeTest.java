@@ -60,16 +60,11 @@ class UpgradeTest {
             assertThat(first.skep(NEW_GRANT).expectFailure()).contains("upgrade Skep on upgr3 (level 2)");
             assertThat(first.skep(PIN_VOLUMES).expectFailure())
                     .contains("pinning volumes needs feature level 4", "upgrade Skep on upgr3 (level 2)");
-            assertThat(first.docker(
-                                    "service",
-                                    "create",
-                                    "--detach",
-                                    "--no-resolve-image",
-                                    "--mount",
-                                    "src=data,dst=/data,volume-label=io.skep.volume=pinned",
-                                    "bb:1")
-                            .expectFailure())
-                    .contains("the volume label io.skep.volume needs feature level 4");
+            for (String kind : List.of("pinned", "shared")) {
+                assertThat(createWithVolume(first, kind).expectFailure())
+                        .contains("the volume label io.skep.volume needs feature level 4");
+            }
+            assertThat(configureBackups(first).expectFailure()).contains("a backup repository needs feature level 4");
 
             replace(third, EngineKind.skepd());
             load.stopAndJoin();
@@ -87,8 +82,28 @@ class UpgradeTest {
         first.skep(PIN_VOLUMES).expect();
         swarm.createService(first, "store", "--mount", "src=data,dst=/data");
         swarm.awaitRunning(third, "store", 1);
-        assertThat(third.skep("volume", "ls").expect()).containsPattern("data +pinned +upgr[123] +current");
+        createWithVolume(first, "shared").expect();
+        configureBackups(first).expect();
+        assertThat(third.skep("volume", "ls").expect())
+                .containsPattern("data +pinned +upgr[123] +current")
+                .containsPattern("shared +shared +- +unassigned");
+        assertThat(third.skep("backup", "status").expect()).contains(lab.state() + "/repository");
         downgradesAreRefused(third, released);
+    }
+
+    private static Shell.Result createWithVolume(LabHost manager, String kind) {
+        String mount = "--mount=src=" + kind + ",dst=/data,volume-label=io.skep.volume=" + kind;
+        return manager.docker("service", "create", "--detach", "--no-resolve-image", mount, "bb:1");
+    }
+
+    private Shell.Result configureBackups(LabHost manager) throws IOException {
+        Path password = Files.writeString(lab.state().resolve("password"), "correct horse battery");
+        return manager.skep(
+                "backup",
+                "configure",
+                "--repository=" + lab.state() + "/repository",
+                "--password-file=" + password,
+                "--every=0");
     }
 
     private void form(String skepd) {

@@ -96,7 +96,7 @@ public final class YamlReader {
             return new YamlReader(file, text, tags).document();
         } catch (MarkedYamlEngineException e) {
             int line = e.getProblemMark().map(mark -> mark.getLine() + 1).orElse(1);
-            throw new YamlPosition(file, line).error("invalid YAML: " + e.getProblem());
+            throw new YamlPosition(file, line).error("invalid YAML: " + e.getProblem() + noBreakSpace(text, line));
         } catch (ReaderException e) {
             long breaks = text.codePoints()
                     .takeWhile(c -> c != e.getCodePoint())
@@ -107,6 +107,17 @@ public final class YamlReader {
         } catch (YamlEngineException e) {
             throw start.error("invalid YAML: " + e.getMessage());
         }
+    }
+
+    /** Text from a web page often has these in place of spaces, and they look the same. */
+    private static String noBreakSpace(String text, int errorLine) {
+        int line = 1
+                + (int) text.lines()
+                        .takeWhile(each -> each.indexOf('\u00a0') < 0)
+                        .count();
+        return text.indexOf('\u00a0') < 0 || line > errorLine
+                ? ""
+                : "; line " + line + " has a no-break space (U+00A0), which is not a space to YAML";
     }
 
     private YamlValue document() throws YamlException {

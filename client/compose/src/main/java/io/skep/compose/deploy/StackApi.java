@@ -71,8 +71,8 @@ public final class StackApi implements AutoCloseable {
         return send("POST", path, body, "");
     }
 
-    /** @param registryAuth the header {@code X-Registry-Auth}, or empty */
-    JsonView send(String method, String path, @Nullable Object body, String registryAuth) throws IOException {
+    /** Sends a request, with the header {@code X-Registry-Auth} unless that is empty. */
+    public JsonView send(String method, String path, @Nullable Object body, String registryAuth) throws IOException {
         byte[] response = exchange(method, path, body, registryAuth, REQUEST_TIMEOUT);
         return response.length == 0 ? new JsonView(null) : JsonView.read(response);
     }

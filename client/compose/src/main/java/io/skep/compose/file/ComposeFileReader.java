@@ -12,6 +12,7 @@ import io.skep.yaml.YamlValue.Member;
 import io.skep.yaml.YamlValue.Scalar;
 import io.skep.yaml.YamlValue.Sequence;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -318,6 +319,8 @@ final class ComposeFileReader {
                             host.getKey() + "=" + scalar(path, address).text()));
                 }
             }
+            // As in docker stack deploy.
+            hosts.sort(Comparator.comparing(host -> host.text().replace('=', ':')));
         } else {
             for (YamlValue item : items(value)) {
                 hosts.add(host(path, item, scalar(path, item).text()));

@@ -23,7 +23,7 @@ final class ShortSyntax {
     private static final Pattern MOUNT = Pattern.compile("(?:" + PATH + ":)??" + PATH + "(?::([A-Za-z,]+))?");
 
     /** The names that udev creates contain colons. */
-    private static final Pattern DEVICE = Pattern.compile("(.+?)(?::(/.*?))?(?::([rwm]{1,3}))?");
+    private static final Pattern DEVICE = Pattern.compile("(?s)(.+?)(?::(/.*?))?(?::([rwm]{1,3}))?");
 
     private static final int LENGTH_MAX = 4096;
 

@@ -3,10 +3,10 @@ package io.skep.compose.spec;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.PortRange;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 
 /** Converts the published ports of services. */
 final class PortConverter {
@@ -23,7 +23,7 @@ final class PortConverter {
         this.scope = scope;
     }
 
-    /** Returns the ports in Docker's order. A port that is listed for IPv4 and for IPv6 is one. */
+    /** Returns the ports in the order of Docker 28. A port that is listed for IPv4 and for IPv6 is one. */
     List<Map<String, Object>> convert(ComposeNode service) {
         if (service.get("network_mode").text().equals("host")) {
             if (service.get("ports").isSet()) {
@@ -31,10 +31,7 @@ final class PortConverter {
             }
             return List.of();
         }
-        Map<Port, ComposeNode> ports = new TreeMap<>(Comparator.comparingInt(Port::published)
-                .thenComparingLong(Port::target)
-                .thenComparing(Port::protocol)
-                .thenComparing(Port::mode));
+        Map<Port, ComposeNode> ports = new LinkedHashMap<>();
         for (ComposeNode port : service.get("ports").items()) {
             try {
                 add(port, ports);
@@ -43,6 +40,7 @@ final class PortConverter {
             }
         }
         return ports.entrySet().stream()
+                .sorted(Comparator.comparingInt(port -> port.getKey().published()))
                 .map(port -> new SpecFields()
                         .copy("Name", port.getValue().get("name"))
                         .put("Protocol", port.getKey().protocol())

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 /** Converts services to service specs. Lists have Docker's order, because another order would replace the tasks. */
 final class ServiceConverter {
     private static final Pattern RESTART =
-            Pattern.compile("(no|false)|(always|unless-stopped)|on-failure(?::([0-9]{1,9}))?");
+            Pattern.compile("(no|false|always|unless-stopped|on-failure)(?:(?<=failure):([0-9]{1,9}))?");
     private static final Pattern PULL_POLICY =
             Pattern.compile("|always|never|missing|if_not_present|build|daily|weekly|refresh|every_[0-9wdhms]+");
     private static final TemplateContext EXAMPLE_TASK =
@@ -290,7 +290,7 @@ final class ServiceConverter {
             task.object(
                     "RestartPolicy",
                     new SpecFields()
-                            .copy("Condition", policy.get("condition"))
+                            .put("Condition", condition(policy.get("condition").text()))
                             .number("Delay", policy.get("delay"))
                             .number("MaxAttempts", policy.get("max_attempts"))
                             .number("Window", policy.get("window")));
@@ -298,11 +298,17 @@ final class ServiceConverter {
             task.object(
                     "RestartPolicy",
                     new SpecFields()
-                            .put(
-                                    "Condition",
-                                    parts.group(1) != null ? "none" : parts.group(2) != null ? "any" : "on-failure")
-                            .put("MaxAttempts", parts.group(3) == null ? 0 : Long.parseLong(parts.group(3))));
+                            .put("Condition", condition(parts.group(1)))
+                            .put("MaxAttempts", parts.group(2) == null ? 0 : Long.parseLong(parts.group(2))));
         }
+    }
+
+    private static String condition(String word) {
+        return switch (word) {
+            case "no", "false" -> "none";
+            case "always", "unless-stopped" -> "any";
+            default -> word;
+        };
     }
 
     private SpecFields mode(String mode, ComposeNode replicas) {

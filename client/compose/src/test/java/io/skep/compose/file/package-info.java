@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.file;
+
+import org.jspecify.annotations.NullMarked;

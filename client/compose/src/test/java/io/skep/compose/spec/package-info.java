@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.spec;
+
+import org.jspecify.annotations.NullMarked;

@@ -11,6 +11,7 @@ import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
+import io.skep.wire.JobRun;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec.Availability;
@@ -256,10 +257,17 @@ public final class ClusterStatus {
                 Category.SERVICE,
                 Subject.of(service),
                 TaskStates.isJob(service)
-                        ? "the job has a task that failed or cannot be scheduled"
+                        ? describeJob(service)
                         : health.running() < health.desired() ? count : count + ", but they keep failing",
                 details.stream().limit(DETAILS_MAX).toList(),
                 hints));
+    }
+
+    private String describeJob(Service job) {
+        JobRun failed = ServiceHealth.failedRun(job);
+        return failed == null
+                ? "the job has a task that failed or cannot be scheduled"
+                : ScheduleExplainer.describe(failed, now);
     }
 
     private static Hint why(Service service) {

@@ -29,7 +29,7 @@ final class ScheduleExplainer {
                 + Times.format(next);
     }
 
-    private static String describe(JobRun run, Instant now) {
+    static String describe(JobRun run, Instant now) {
         String ago = DisplayFormat.duration(
                 Duration.between(Times.of(run.hasFinishedAt() ? run.getFinishedAt() : run.getStartedAt()), now));
         return "run " + run.getNumber()

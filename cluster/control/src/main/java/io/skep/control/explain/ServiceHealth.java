@@ -3,6 +3,7 @@ package io.skep.control.explain;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.store.ClusterState;
+import io.skep.wire.JobRun;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -75,7 +76,8 @@ public record ServiceHealth(
         long running = slots.stream().filter(slot -> slot.running).count();
         if (TaskStates.isJob(service)) {
             Task blocked = example(slots.stream().filter(Slot::blocksJob).toList());
-            return new ServiceHealth(blocked == null ? State.HEALTHY : State.DEGRADED, 0, running, blocked);
+            boolean healthy = blocked == null && failedRun(service) == null;
+            return new ServiceHealth(healthy ? State.HEALTHY : State.DEGRADED, 0, running, blocked);
         }
         List<Slot> missing =
                 slots.stream().filter(slot -> slot.isMissing(state)).toList();
@@ -90,6 +92,15 @@ public record ServiceHealth(
         }
         Task looping = example(slots.stream().filter(Slot::isCrashLooping).toList());
         return new ServiceHealth(looping == null ? State.HEALTHY : State.DEGRADED, desired, running, looping);
+    }
+
+    /** Returns a scheduled job's last run that ended by itself, if that failed or timed out. */
+    static @Nullable JobRun failedRun(Service service) {
+        return service.getSchedule().getRunsList().reversed().stream()
+                .filter(run -> run.getState() != JobRun.State.RUNNING && run.getState() != JobRun.State.REPLACED)
+                .findFirst()
+                .filter(run -> run.getState() != JobRun.State.SUCCEEDED)
+                .orElse(null);
     }
 
     private static Collection<Slot> slots(ClusterState state, Service service, Instant recent) {

@@ -16,6 +16,7 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.ScheduleStatus;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskState;
@@ -43,6 +44,9 @@ class ClusterStatusTest {
     private void create(long replicas, Consumer<ServiceSpec.Builder> edit) {
         Service.Builder service = ControlFixtures.service("web", replicas);
         edit.accept(service.getSpecBuilder());
+        if (service.getSpec().getAnnotations().containsLabels("io.skep.schedule")) {
+            service.setSchedule(ScheduleStatus.getDefaultInstance());
+        }
         cluster.create(service);
         cluster.runUntilIdle();
     }
@@ -150,6 +154,25 @@ class ClusterStatusTest {
 
         cluster.report(cluster.tasksOf("web-id").getLast().getId(), TaskState.FAILED);
         assertThat(onlyFinding().message()).startsWith("the job has a task that failed");
+    }
+
+    @Test
+    void scheduledJobNeedsAttentionFromATimeoutUntilARunSucceeds() {
+        create(0, spec -> {
+            spec.getReplicatedJobBuilder().setMaxConcurrent(1).setTotalCompletions(1);
+            spec.getAnnotationsBuilder()
+                    .putLabels("io.skep.schedule", "*/10 * * * *")
+                    .putLabels("io.skep.schedule.timeout", "1m");
+        });
+        assertThat(findings()).isEmpty();
+
+        cluster.advanceWithoutAgents(Duration.ofMinutes(15));
+        assertThat(onlyFinding().message()).contains("timed out");
+        cluster.advanceWithoutAgents(Duration.ofSeconds(5 * 60 + 30));
+        assertThat(onlyFinding().message()).contains("timed out");
+
+        cluster.runUntilIdle();
+        assertThat(findings()).isEmpty();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.skep.daemon.metrics;
 
+import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -11,11 +12,11 @@ import java.nio.charset.StandardCharsets;
 final class Exposition {
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-    private final StringBuilder text;
-    private String metric = "";
+    private final ByteBuf page;
+    private byte[] metric = {};
 
-    Exposition(int expectedLength) {
-        text = new StringBuilder(expectedLength);
+    Exposition(ByteBuf page) {
+        this.page = page;
     }
 
     /** Some of Docker's gauges end in {@code _total}, which only counters and untyped metrics may. */
@@ -32,9 +33,8 @@ final class Exposition {
     }
 
     private Exposition declare(String name, String type, String help) {
-        metric = name;
-        text.append("# HELP ").append(name).append(' ').append(help).append('\n');
-        text.append("# TYPE ").append(name).append(' ').append(type).append('\n');
+        metric = name.getBytes(StandardCharsets.US_ASCII);
+        write("# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n");
         return this;
     }
 
@@ -60,23 +60,21 @@ final class Exposition {
      * @param more empty unless {@code labels} has some
      */
     void add(String suffix, MetricLabels labels, MetricLabels more, double value) {
-        text.append(metric).append(suffix);
-        if (!labels.text().isEmpty()) {
-            text.append('{').append(labels.text());
-            if (!more.text().isEmpty()) {
-                text.append(',').append(more.text());
+        page.writeBytes(metric);
+        write(suffix);
+        if (!labels.isEmpty()) {
+            page.writeByte('{').writeBytes(labels.bytes());
+            if (!more.isEmpty()) {
+                page.writeByte(',').writeBytes(more.bytes());
             }
-            text.append('}');
+            page.writeByte('}');
         }
-        text.append(' ');
-        if (value == (long) value) {
-            text.append((long) value).append(".0\n");
-        } else {
-            text.append(value).append('\n');
-        }
+        write(value == (long) value ? " " + (long) value + ".0\n" : " " + value + "\n");
     }
 
-    byte[] toBytes() {
-        return text.toString().getBytes(StandardCharsets.UTF_8);
+    private void write(String ascii) {
+        if (!ascii.isEmpty()) {
+            page.writeBytes(ascii.getBytes(StandardCharsets.US_ASCII));
+        }
     }
 }

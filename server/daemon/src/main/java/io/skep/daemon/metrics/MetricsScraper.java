@@ -1,5 +1,7 @@
 package io.skep.daemon.metrics;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.manager.ClusterAccess;
@@ -21,8 +23,19 @@ final class MetricsScraper {
         this.activity = new ActivityMetrics(sources);
     }
 
-    byte[] scrape() {
-        Exposition out = new Exposition(lastLength + LENGTH_MARGIN);
+    /** Returns a buffer that the caller must release. On the daemon's small heap, it would cause full collections. */
+    ByteBuf scrape() {
+        ByteBuf page = Unpooled.directBuffer(lastLength + LENGTH_MARGIN);
+        try {
+            write(new Exposition(page));
+            lastLength = page.readableBytes();
+            return page.retain();
+        } finally {
+            page.release();
+        }
+    }
+
+    private void write(Exposition out) {
         Instant now = Instant.now();
         Engine engine = sources.engine();
         Collection<Container> containers =
@@ -41,8 +54,5 @@ final class MetricsScraper {
         if (sources.exposesNames()) {
             new ContainerMetrics(out, containers).write(now);
         }
-        byte[] page = out.toBytes();
-        lastLength = page.length;
-        return page;
     }
 }

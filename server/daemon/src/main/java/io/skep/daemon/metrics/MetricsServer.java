@@ -1,6 +1,7 @@
 package io.skep.daemon.metrics;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -49,6 +50,7 @@ public final class MetricsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
     private static final String PATH = "/metrics";
     private static final int CONNECTIONS_MAX = 16;
+    private static final int UNSENT_BYTES_MAX = 16 << 20;
     private static final Duration CONNECTION_TIMEOUT = Duration.ofSeconds(15);
 
     private final MetricSources sources;
@@ -60,6 +62,7 @@ public final class MetricsServer implements AutoCloseable {
     // Confined to the thread.
     private @Nullable MetricsScraper scraper;
     private int connections;
+    private long unsentBytes;
 
     private MetricsServer(MetricSources sources) {
         this.sources = sources;
@@ -119,7 +122,12 @@ public final class MetricsServer implements AutoCloseable {
         protected void channelRead0(ChannelHandlerContext context, Object message) {
             if (message instanceof HttpRequest request && !responded) {
                 responded = true;
-                context.writeAndFlush(respond(request)).addListener(ChannelFutureListener.CLOSE);
+                FullHttpResponse response = respond(request);
+                int length = response.content().readableBytes();
+                unsentBytes += length;
+                context.writeAndFlush(response)
+                        .addListener(_ -> unsentBytes -= length)
+                        .addListener(ChannelFutureListener.CLOSE);
             }
         }
 
@@ -139,6 +147,9 @@ public final class MetricsServer implements AutoCloseable {
         if (!request.uri().startsWith(PATH)) {
             return error(HttpResponseStatus.NOT_FOUND, "page not found; metrics are at " + PATH);
         }
+        if (unsentBytes > UNSENT_BYTES_MAX) {
+            return error(HttpResponseStatus.SERVICE_UNAVAILABLE, "other clients are still reading; try again later");
+        }
         if (scraper == null) {
             scraper = new MetricsScraper(sources);
         }
@@ -146,15 +157,14 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     private static FullHttpResponse error(HttpResponseStatus status, String message) {
-        return response(status, (message + "\n").getBytes(StandardCharsets.UTF_8));
+        return response(status, Unpooled.copiedBuffer(message + "\n", StandardCharsets.UTF_8));
     }
 
-    private static FullHttpResponse response(HttpResponseStatus status, byte[] body) {
-        FullHttpResponse response =
-                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.wrappedBuffer(body));
+    private static FullHttpResponse response(HttpResponseStatus status, ByteBuf body) {
+        FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
         response.headers()
                 .set(HttpHeaderNames.CONTENT_TYPE, Exposition.CONTENT_TYPE)
-                .setInt(HttpHeaderNames.CONTENT_LENGTH, body.length)
+                .setInt(HttpHeaderNames.CONTENT_LENGTH, body.readableBytes())
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         return response;
     }

@@ -399,6 +399,32 @@ class AccessOverTlsTest {
     }
 
     @Test
+    void aStackCheckAppliesTheCallersRulesAndChangesNothing() throws Exception {
+        String labels = "'Labels': {'com.docker.stack.namespace': 'shop'}";
+        String request = "{'Secrets': [{'Name': 'shop_new', " + labels + ", 'Data': 'AA=='}], 'Services': [{'ID': '%s',"
+                + " 'Spec': {'Name': '%s', " + labels
+                + ", 'TaskTemplate': {'ContainerSpec': {'Image': 'web:2', %s}}}}]}";
+        String secret = "'Secrets': [{'SecretName': '%s', 'File': {'Name': 'key'}}]";
+        String path = "/skep/stacks/check";
+
+        assertThat(post("otto", path, request.formatted("shop_web", "shop_web", secret.formatted("shop_new")))
+                        .body())
+                .contains("\"Errors\":[]", "\"ReplacedTasks\":[\"shop_web.1\"]");
+        assertThat(post("otto", path, request.formatted("", "shop_root", "'CapabilityAdd': ['CAP_SYS_ADMIN']"))
+                        .body())
+                .contains("access denied", "CAP_SYS_ADMIN");
+        assertThat(post("otto", path, request.formatted("", "shop_spy", secret.formatted("bank_key")))
+                        .body())
+                .contains("bank_key not found");
+        assertThat(post("otto", path, request.formatted("bank_web", "bank_web", "'User': 'a'"))
+                        .body())
+                .contains("bank_web not found")
+                .doesNotContain("PASSWORD");
+        assertThat(request("root", "GET /secrets", "").body()).doesNotContain("shop_new");
+        assertThat(request("root", "GET /services", "").body()).doesNotContain("web:2");
+    }
+
+    @Test
     void diagnosticsOmitNamesOfHiddenObjects() throws Exception {
         var _ = cluster.execute(Command.newBuilder()
                 .setCreateService(CreateServiceRequest.newBuilder()

@@ -131,7 +131,6 @@ class MonitoringTest {
                 () -> results.add(manager.skep(arguments))
                         && output.test(results.getLast().out()),
                 () -> results.getLast().toString());
-        System.out.println(results.getLast().out());
         return results.getLast();
     }
 
@@ -257,7 +256,6 @@ class MonitoringTest {
         try {
             awaitAlerts(expected);
             Shell.Result status = manager.skep("status");
-            System.out.println(status.out());
             assertThat(status.status()).isEqualTo(1);
             assertThat(status.out())
                     .contains("Quorum     ok, 1/1 managers reachable", "Nodes      2/3 ready")
@@ -302,7 +300,7 @@ class MonitoringTest {
                             .getFirst()
                             .toString())
                     .contains("Kind=quorum", worker.name() + " is unreachable", "--force-new-cluster");
-            System.out.println(manager.skep("top").expect());
+            assertThat(manager.skep("top").expect()).containsPattern(worker.name() + " .* without a quorum");
         } finally {
             worker.reconnect();
         }

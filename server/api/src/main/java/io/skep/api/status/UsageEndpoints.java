@@ -7,6 +7,7 @@ import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.control.explain.QuorumStatus;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
@@ -117,11 +118,15 @@ public final class UsageEndpoints {
                             .toList(),
                     TIMEOUT.toMillis(),
                     TimeUnit.MILLISECONDS);
+            // Managers close their sessions when the quorum is lost.
+            String silence = QuorumStatus.of(cluster.members()).isAvailable()
+                    ? "is not responding"
+                    : "cannot be asked without a quorum";
             for (int i = 0; i < asked.size(); i++) {
                 results.add(
                         responses.get(i).state() == Future.State.SUCCESS
                                 ? responses.get(i).resultNow()
-                                : NodeResult.failed(asked.get(i), "is not responding"));
+                                : NodeResult.failed(asked.get(i), silence));
             }
         } finally {
             threads.shutdownNow();

@@ -74,9 +74,11 @@ public final class AgentCore {
             AgentEnvironment ports) {
         this.managers = managers;
         this.localManager = ownManager;
-        this.description = () -> description.get().toBuilder()
-                .addAllUnconfirmedTasks(runner.unconfirmedTasks())
-                .build();
+        this.description = () -> {
+            NodeDescription.Builder described = description.get().toBuilder();
+            runner.describeRecovery(described);
+            return described.build();
+        };
         this.runner = runner;
         this.listener = listener;
         this.environment = ports;
@@ -107,7 +109,7 @@ public final class AgentCore {
             if (!started && !stopped) {
                 started = true;
                 runner.start(environment.serial());
-                runner.confirmTasks(this::refreshDescription);
+                runner.setRecoveryListener(this::refreshDescription);
                 connect();
             }
         });
@@ -297,6 +299,7 @@ public final class AgentCore {
             return description.toBuilder()
                     .clearConditions()
                     .clearRoutes()
+                    .clearRecoveringTasks()
                     .clearUnconfirmedTasks()
                     .clearDevices()
                     .build();

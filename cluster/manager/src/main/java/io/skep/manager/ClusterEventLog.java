@@ -108,6 +108,7 @@ final class ClusterEventLog {
         String error = task.getStatus().getErr();
         return (state == TaskState.NEW || state == TaskState.PENDING)
                 && !error.isEmpty()
+                && !task.getHeld()
                 && (before == null || !error.equals(before.getStatus().getErr()));
     }
 

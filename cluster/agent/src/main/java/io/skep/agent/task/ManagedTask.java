@@ -386,7 +386,10 @@ final class ManagedTask {
     private void onOperationSucceeded(Step step) {
         switch (step) {
             case PREPARE -> transitionTo(TaskState.READY, "prepared");
-            case START -> transitionTo(TaskState.RUNNING, "started");
+            case START -> {
+                transitionTo(TaskState.RUNNING, "started");
+                manager.recovery().onStarted(id());
+            }
             case AWAIT -> transitionTo(TaskState.COMPLETE, "finished");
             case SHUTDOWN, TERMINATE -> transitionTo(TaskState.SHUTDOWN, "shutdown");
             case REMOVE -> {

@@ -9,11 +9,11 @@ import io.skep.wire.ConfigReference;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.LogSelector;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.ResourceReference;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Task;
-import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -52,7 +52,7 @@ public final class TaskManager implements TaskRunner {
     private final InstantSource clock;
     private final Map<String, ManagedTask> tasks = new LinkedHashMap<>();
     private final List<LocalLogSubscription> readings = new ArrayList<>();
-    private final Set<String> unconfirmed = new LinkedHashSet<>();
+    private final TaskRecovery recovery;
     private Set<String> secretIds = new LinkedHashSet<>();
     private Set<String> configIds = new LinkedHashSet<>();
     private @Nullable ScheduledExecutorService serial;
@@ -66,6 +66,7 @@ public final class TaskManager implements TaskRunner {
         this.executor = executor;
         this.store = store;
         this.clock = clock;
+        this.recovery = new TaskRecovery(executor, this::submit);
     }
 
     @Override
@@ -78,34 +79,25 @@ public final class TaskManager implements TaskRunner {
         this.serial = serial;
         ClusterNetworkConfig networking = store.networkConfig();
         if (networking != null) {
+            // It is synced to disk in the first session, so this node may have had tasks.
+            recovery.begin();
             executor.setNetworkConfig(networking);
         }
         for (Task task : store.load()) {
             tasks.put(task.getId(), ManagedTask.resumed(this, task));
-            if (task.getStatus().getState() == TaskState.RUNNING) {
-                unconfirmed.add(task.getId());
-            }
+            recovery.note(task);
         }
         tasks.values().forEach(ManagedTask::advance);
     }
 
     @Override
-    public List<String> unconfirmedTasks() {
-        return List.copyOf(unconfirmed);
+    public void describeRecovery(NodeDescription.Builder description) {
+        recovery.describe(description);
     }
 
     @Override
-    public void confirmTasks(Runnable onChange) {
-        if (!unconfirmed.isEmpty()) {
-            var _ = executor.findRunning(new LinkedHashSet<>(unconfirmed))
-                    .whenComplete((running, failure) -> submit(() -> {
-                        if (failure != null) {
-                            LOG.warn("agent: failed to list the running containers: {}", failure.getMessage());
-                        } else if (unconfirmed.removeAll(running)) {
-                            onChange.run();
-                        }
-                    }));
-        }
+    public void setRecoveryListener(Runnable listener) {
+        recovery.setListener(listener);
     }
 
     @Override
@@ -140,6 +132,7 @@ public final class TaskManager implements TaskRunner {
             readings.removeIf(LocalLogSubscription::isClosed);
             readings.forEach(reading -> reading.onAssigned(task));
         }
+        recovery.note(task);
         known.assign(task, reporter);
     }
 
@@ -153,6 +146,7 @@ public final class TaskManager implements TaskRunner {
 
     @Override
     public void retain(Set<String> taskIds) {
+        recovery.onCompleteAssignment();
         for (ManagedTask task : List.copyOf(tasks.values())) {
             if (!taskIds.contains(task.id())) {
                 task.remove();
@@ -175,6 +169,10 @@ public final class TaskManager implements TaskRunner {
 
     TaskStore store() {
         return store;
+    }
+
+    TaskRecovery recovery() {
+        return recovery;
     }
 
     InstantSource clock() {

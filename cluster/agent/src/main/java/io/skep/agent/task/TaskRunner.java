@@ -6,6 +6,7 @@ import io.skep.agent.exec.VolumeOperator;
 import io.skep.wire.Config;
 import io.skep.wire.LogSelector;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.util.List;
@@ -29,16 +30,13 @@ public interface TaskRunner {
         // There are no stored tasks.
     }
 
-    /**
-     * Returns the resumed tasks that are stored as running, but whose containers have not been found running. Managers
-     * start no task on the strength of these.
-     */
-    default List<String> unconfirmedTasks() {
-        return List.of();
+    /** Adds the tasks that managers may have as running although their containers did not survive a restart. */
+    default void describeRecovery(NodeDescription.Builder description) {
+        // There are no stored tasks.
     }
 
-    /** Looks for the containers of the {@link #unconfirmedTasks}. Called once, after {@link #start}. */
-    default void confirmTasks(Runnable onChange) {
+    /** Sets what is called when {@link #describeRecovery} may have a new result. */
+    default void setRecoveryListener(Runnable listener) {
         // There are no stored tasks.
     }
 

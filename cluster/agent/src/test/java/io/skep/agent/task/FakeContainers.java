@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,6 +138,13 @@ final class FakeContainers {
             dependencies.clear();
             secrets.forEach(secret -> dependencies.add(secret.getId()));
             configs.forEach(config -> dependencies.add(config.getId()));
+        }
+
+        @Override
+        public CompletableFuture<Set<String>> findRunning(Set<String> taskIds) {
+            return CompletableFuture.completedFuture(taskIds.stream()
+                    .filter(id -> containers.containsKey(id) && container(id).running())
+                    .collect(Collectors.toSet()));
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.ContainerSpec;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Task;
@@ -384,6 +385,36 @@ class TaskManagerTest {
                         "await t",
                         "networking by port 5000",
                         "await t");
+    }
+
+    @Test
+    void describesTasksThatDidNotSurviveARestart() {
+        manager.setNetworkConfig(networking(4789));
+        assertThat(recovery()).isEqualTo(NodeDescription.getDefaultInstance());
+        List<String> ids = List.of("alive", "dead", "forgotten");
+        ids.forEach(id -> assign(task(id, TaskState.RUNNING)));
+        time.advance(LONG);
+        containers.exit("dead", 137);
+        containers.exit("forgotten", 137);
+        store.remove("forgotten");
+
+        manager = started();
+        time.settle();
+        assertThat(recovery().getRecoveringTasks()).isTrue();
+        ids.forEach(id -> assign(task(id, TaskState.RUNNING).toBuilder()
+                .setStatus(status(TaskState.RUNNING))
+                .build()));
+        manager.retain(Set.copyOf(ids));
+        time.settle();
+
+        assertThat(recovery().getRecoveringTasks()).isFalse();
+        assertThat(recovery().getUnconfirmedTasksList()).containsExactly("dead", "forgotten");
+    }
+
+    private NodeDescription recovery() {
+        NodeDescription.Builder description = NodeDescription.newBuilder();
+        manager.describeRecovery(description);
+        return description.build();
     }
 
     private static ClusterNetworkConfig networking(int port) {

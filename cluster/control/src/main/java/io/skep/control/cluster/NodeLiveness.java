@@ -134,7 +134,8 @@ public final class NodeLiveness implements Loop {
             return false;
         }
         return NodeCapabilities.featureLevel(node) >= FeatureLevel.VOLUMES
-                ? !node.getDescription().getUnconfirmedTasksList().contains(task.getId())
+                ? !node.getDescription().getRecoveringTasks()
+                        && !node.getDescription().getUnconfirmedTasksList().contains(task.getId())
                 : !now.isBefore(connected.plus(REPORTED_AFTER));
     }
 

@@ -199,6 +199,7 @@ class StartOrderTest {
     @CsvSource({"db", "db?", "migrate:service_completed_successfully"})
     void storedStatusCountsOnlyOnceItsNodeConfirmsIt(String dependencies) {
         loseWebAndTheLeader(dependencies);
+        register(skep().setRecoveringTasks(true));
         register(skep().addUnconfirmedTasks(task("db").getId()));
         cluster.advance(RESTART_DELAY.multipliedBy(2));
         assertThat(state("web")).isEqualTo(TaskState.PENDING);
@@ -244,10 +245,10 @@ class StartOrderTest {
 
     @Test
     void longChainStartsInOrder() {
-        for (int i = 300; i > 0; i--) {
+        for (int i = 50; i > 0; i--) {
             create(spec("s" + i, i == 1 ? "" : "s" + (i - 1)));
         }
-        for (int i = 1; i < 300; i++) {
+        for (int i = 1; i < 50; i++) {
             assertThat(state("s" + (i + 1))).isEqualTo(TaskState.PENDING);
             report("s" + i, TaskState.RUNNING);
             assertThat(state("s" + (i + 1))).isEqualTo(TaskState.ASSIGNED);

@@ -186,6 +186,9 @@ public final class AssignmentSet {
     static boolean equalsIgnoringStatus(Task one, Task other) {
         return one.getDesiredStateValue() == other.getDesiredStateValue()
                 && one.getSlot() == other.getSlot()
+                && one.getHeld() == other.getHeld()
+                && one.hasHandover() == other.hasHandover()
+                && one.getHandover().equals(other.getHandover())
                 && one.getId().equals(other.getId())
                 && one.getServiceId().equals(other.getServiceId())
                 && one.getNodeId().equals(other.getNodeId())

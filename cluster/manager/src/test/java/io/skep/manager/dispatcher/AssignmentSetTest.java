@@ -68,6 +68,7 @@ class AssignmentSetTest {
                         switch (field.getJavaType()) {
                             case STRING -> "x";
                             case LONG -> 1L;
+                            case BOOLEAN -> true;
                             case ENUM -> field.getEnumType().findValueByNumber(TaskState.RUNNING_VALUE);
                             default -> throw new AssertionError("a field of another type: " + field);
                         });

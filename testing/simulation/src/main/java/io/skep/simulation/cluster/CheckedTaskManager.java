@@ -17,6 +17,7 @@ import io.skep.simulation.invariants.Invariants;
 import io.skep.wire.Config;
 import io.skep.wire.EncryptionKey;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.Peer;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Secret;
@@ -110,13 +111,13 @@ final class CheckedTaskManager implements InspectableTaskRunner {
     }
 
     @Override
-    public List<String> unconfirmedTasks() {
-        return manager.unconfirmedTasks();
+    public void describeRecovery(NodeDescription.Builder description) {
+        manager.describeRecovery(description);
     }
 
     @Override
-    public void confirmTasks(Runnable onChange) {
-        manager.confirmTasks(onChange);
+    public void setRecoveryListener(Runnable listener) {
+        manager.setRecoveryListener(listener);
     }
 
     @Override

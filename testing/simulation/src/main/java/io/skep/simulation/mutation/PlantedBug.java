@@ -296,12 +296,6 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "boolean current = liveness.isStatusCurrent(state, task, now);",
                     "boolean current = true;"),
             new PlantedBug(
-                    "a restarted node confirms tasks that it has lost",
-                    "start order",
-                    "agent/TaskManager",
-                    "unconfirmed.add(task.getId());",
-                    ""),
-            new PlantedBug(
                     "a clock that is set back makes the leader forget which times have fired",
                     "scheduled runs",
                     "control/HandledTimes",

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -114,8 +116,8 @@ class VolumeMoveTest {
 
     @Test
     @Order(2)
-    void movesBothVolumesWhileRowsAreCommitted() {
-        assertThat(client.skep("volume", "move", "data", "--to", manager.name()).expect())
+    void movesBothVolumesWhileRowsAreCommitted() throws IOException {
+        assertThat(runFromGuide("# Moving volumes", manager))
                 .contains("Moving volumes data, files from move4 to move3", "Node move4 keeps the old data until");
         assertNothingLostOn(manager);
         assertThat(manager.docker("volume", "inspect", "-f", "{{.Labels.purpose}}", "data")
@@ -129,9 +131,8 @@ class VolumeMoveTest {
 
     @Test
     @Order(3)
-    void drainMovesTheVolumesOverTheirOldCopy() {
-        client.docker("node", "update", "--availability", "drain", manager.name())
-                .expect();
+    void drainMovesTheVolumesOverTheirOldCopy() throws IOException {
+        runFromGuide("## Draining a node", manager);
         awaitPhase("completed", worker);
         assertNothingLostOn(worker);
         client.docker("node", "update", "--availability", "active", manager.name())
@@ -173,7 +174,7 @@ class VolumeMoveTest {
     @Test
     @Order(7)
     void leaderIsKilledAndTheTargetLosesPowerAfterTheSwitch() throws IOException {
-        assertThat(swarm.leader(client)).isEqualTo(leader);
+        restoreLeader();
         moveUntilFinalCopy(manager);
         leader.kill();
         manager.resume();
@@ -239,16 +240,45 @@ class VolumeMoveTest {
     }
 
     private String inGate(LabHost host, String script) {
-        Await.until(
-                "gate runs on " + host.name(),
-                LabSwarm.SOON,
-                () -> !gateContainer(host).isEmpty(),
-                this::move);
-        return host.docker("exec", gateContainer(host), "sh", "-ec", script).expect();
+        List<String> found = new ArrayList<>();
+        Await.until("gate runs on " + host.name(), LabSwarm.SOON, () -> found.addAll(gateContainers(host)), this::move);
+        return host.docker("exec", found.getFirst(), "sh", "-ec", script).expect();
     }
 
-    private static String gateContainer(LabHost host) {
-        return host.docker("ps", "-q", "-f", "label=com.docker.swarm.service.name=gate")
+    /** Ignores the container of a task that is being stopped, which runs for as long as the gate is closed. */
+    private List<String> gateContainers(LabHost host) {
+        return client.docker("service", "ps", "-q", "--no-trunc", "-f", "desired-state=running", "gate")
+                .out()
+                .lines()
+                .flatMap(task ->
+                        host.docker("ps", "-q", "-f", "label=com.docker.swarm.task.id=" + task).lines().stream())
+                .toList();
+    }
+
+    /** Runs the command that follows a heading of the guide, for the volume data and this node. */
+    private String runFromGuide(String heading, LabHost node) throws IOException {
+        String command = String.join("\n", ManualPage.commands("guides/volume-moves.md", heading))
+                .replace("pgdata", "data")
+                .replace("pi-4", node.name());
+        String path = System.getProperty("skep.home") + "/bin:" + System.getenv("PATH");
+        return Shell.run(
+                        Shell.COMMAND_TIMEOUT,
+                        Map.of("DOCKER_HOST", client.socket(), "PATH", path),
+                        List.of("bash", "-ec", command))
                 .expect();
+    }
+
+    /** A busy machine may have caused an election. A leader that stops hands over to another manager. */
+    private void restoreLeader() {
+        for (int restarts = 0; restarts < 10; restarts++) {
+            LabHost current = swarm.leader(leader);
+            if (current.equals(leader)) {
+                return;
+            }
+            current.stop();
+            current.restart();
+            swarm.assertAllReady(leader);
+        }
+        throw new AssertionError(leader.name() + " did not become the leader");
     }
 }

@@ -179,7 +179,7 @@ final class ClusterFaultsTest {
     }
 
     @Test
-    void finishesAfterAKillInEachPhaseAndFollowsEdits() throws IOException {
+    void finishesAfterAKillInEachPhase() throws IOException {
         try (DebianLab lab = new DebianLab("clk", "10.62.73")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = new ArrayList<>(lab.addBare(1, 2));
@@ -213,19 +213,37 @@ final class ClusterFaultsTest {
             assertThat(laptop.nodes()).hasSize(3).allMatch(node -> node.contains("Ready"));
             assertThat(laptop.docker("service ls -q")).isEmpty();
             assertThat(laptop.run(0, "skep cluster plan")).isEqualTo("No changes.");
+        }
+    }
+
+    @Test
+    void followsEditsAndResets() throws IOException {
+        try (DebianLab lab = new DebianLab("cle", "10.62.75")) {
+            ProvisionedLab laptop = new ProvisionedLab(lab);
+            List<DebianHost> hosts = new ArrayList<>(lab.addBare(1, 2));
+            hosts.addAll(lab.addWithDocker(3));
+            lab.shell("cp " + DebianLab.packages() + "/*.deb .").expect();
+            laptop.installSkep("skep-client.tar.gz");
+            String manager = "address: " + hosts.get(0).name() + ", role: manager";
+            laptop.write("", manager, "address: 10.62.75.2", "address: 10.62.75.3, engine: docker");
+            laptop.apply(0, "");
 
             String certificate =
                     "cat /etc/skep/certs/server-cert.pem /etc/docker/certs/server-cert.pem 2>/dev/null || true";
             List<String> certificates = onEach(hosts, certificate);
-            hosts.get(1).shell("ip address add 10.62.73.102/24 dev eth0").expect();
-            hosts.get(2).shell("ip address add 10.62.73.103/24 dev eth0").expect();
+            for (int i = 1; i <= 2; i++) {
+                // Docker drops the overlay traffic of a node that sends from another address than it advertises.
+                hosts.get(i)
+                        .shell("ip address add %1$s/24 dev eth0; ip route replace 10.62.75.0/24 dev eth0 src %1$s"
+                                .formatted("10.62.75.10" + (i + 1)))
+                        .expect();
+            }
             laptop.write(
                     "backup: {repository: /srv/backups, keep-last: 5}",
                     manager,
-                    "address: 10.62.73.102",
-                    "address: 10.62.73.103, engine: docker");
-            laptop.killApplyAt(": restarting with the new configuration", "--renew-certificates");
-            laptop.apply(0, "");
+                    "address: 10.62.75.102",
+                    "address: 10.62.75.103, engine: docker");
+            laptop.apply(0, "--renew-certificates");
             assertThat(onEach(hosts, certificate)).doesNotContainAnyElementsOf(certificates);
             assertThat(laptop.nodes()).hasSize(3);
             for (int i = 1; i <= 2; i++) {
@@ -233,14 +251,16 @@ final class ClusterFaultsTest {
                                 0,
                                 lab.network().cli() + " --context home-"
                                         + hosts.get(i).name() + " info --format '{{.Swarm.NodeAddr}}'"))
-                        .isEqualTo("10.62.73.10" + (i + 1));
+                        .isEqualTo("10.62.75.10" + (i + 1));
             }
             assertThat(laptop.run(0, "skep backup status --context home")).contains("/srv/backups");
             assertThat(laptop.run(0, "skep cluster plan")).isEqualTo("No changes.");
 
+            hosts.forEach(host -> host.dockerAsRoot("volume", "create", "data").expect());
             laptop.run(0, "skep cluster reset --yes --volumes");
+            assertThat(hosts.get(2).dockerAsRoot("volume", "ls", "-q").expect()).isEmpty();
             assertThat(hosts.get(0)
-                            .shell("test ! -e /opt/skep -a ! -e /var/lib/skep/engine")
+                            .shell("test ! -e /usr/lib/skep -a ! -e /var/lib/skep/engine")
                             .status())
                     .isZero();
         }

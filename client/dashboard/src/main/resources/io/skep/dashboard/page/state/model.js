@@ -143,6 +143,16 @@ export function serviceStatus(service) {
 }
 
 /**
+ * A stack is down only if none of its tasks runs.
+ * @param {Api.Service[]} services
+ * @returns {Status}
+ */
+export function stackStatus(services) {
+  const worst = worstStatus(services.map(serviceStatus));
+  return worst.label === 'down' && totalReplicas(services).running > 0 ? { label: 'degraded', tone: 'warning' } : worst;
+}
+
+/**
  * Returns the newest task error of a service that lacks replicas, or ''.
  * @param {Api.Service} service
  */

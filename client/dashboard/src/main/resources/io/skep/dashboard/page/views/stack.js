@@ -4,7 +4,7 @@ import { removeStack } from '../actions/service-actions.js';
 import { plural } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
 import { clusterStatus } from '../state/findings.js';
-import { serviceStatus, servicesByStack, totalReplicas, worstStatus } from '../state/model.js';
+import { servicesByStack, stackStatus, totalReplicas } from '../state/model.js';
 import { actionBar } from '../ui/action-dialog.js';
 import { card, notFound, pageHeader } from '../ui/components.js';
 import { findingsList } from '../ui/findings-list.js';
@@ -24,7 +24,7 @@ export default function stackPage({ id: name }) {
     pageHeader({
       title: name,
       parent: PARENT,
-      status: worstStatus(services.map(serviceStatus)),
+      status: stackStatus(services),
       subtitle: `${plural(services.length, 'service')} · ${running} of ${plural(desired, 'task')} running`,
       actions: actionBar([removeStack(name, services)], { label: 'Edit', permission: `stack deploy ${name}`, open: () => navigate('deploy', name) }),
     }),

@@ -3,7 +3,7 @@
 import { h } from '../lib/dom.js';
 import { compareText } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
-import { serviceStatus, servicesByStack, totalReplicas, urgency, worstStatus } from '../state/model.js';
+import { servicesByStack, stackStatus, totalReplicas, urgency } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
 import { guardedButton, reasonList } from '../ui/action-dialog.js';
 import { badge, card, joined, link, pageHeader, relativeTime, search } from '../ui/components.js';
@@ -34,7 +34,7 @@ export default function stacks() {
   const rows = [...servicesByStack()].filter(([name]) => matches(name)).sort(([a], [b]) => compareText(a, b)).map(([name, services]) => ({
     name,
     services,
-    status: worstStatus(services.map(serviceStatus)),
+    status: stackStatus(services),
     tasks: totalReplicas(services),
     changedAt: Math.max(...services.map((service) => Date.parse(service.UpdatedAt))),
   }));

@@ -24,8 +24,8 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
     /** Returns the services of a stack by name. */
     static Map<String, DeployedService> list(StackApi api, String stack) throws IOException {
         List<String> label = List.of(StackModel.NAMESPACE + "=" + stack);
-        List<JsonView> services = api.get("/services" + StackApi.filters(Map.of("label", label)) + "&status=true")
-                .list();
+        List<JsonView> services =
+                api.get("/services" + StackApi.filters(Map.of("label", label))).list();
         Map<String, List<JsonView>> tasks = api.get("/tasks" + StackApi.filters(Map.of("label", label))).list().stream()
                 .sorted(Comparator.comparing((JsonView task) -> Instant.parse(task.text("CreatedAt")))
                         .thenComparing(task -> !hasEnded(task)))

@@ -108,8 +108,12 @@ final class ServiceWatch {
                         .filter(task -> state(task).equals("running")
                                 && task.text("DesiredState").equals("running"))
                         .toList();
+        // The task counts of the API leave out a node whose task waits for its restart delay.
         long desired = mode.startsWith("Global")
-                ? service.service().number("ServiceStatus", "DesiredTasks") + completed
+                ? service.newestTasks().stream()
+                        .filter(task -> !task.text("DesiredState").equals("shutdown")
+                                || (mayComplete && state(task).equals("complete")))
+                        .count()
                 : service.spec().number("Mode", mode, service.isJob() ? "TotalCompletions" : "Replicas");
         long monitorNanos = service.spec().number("UpdateConfig", "Monitor");
         Instant stableBefore = now.minus(monitorNanos > 0 ? Duration.ofNanos(monitorNanos) : MONITOR_DEFAULT);

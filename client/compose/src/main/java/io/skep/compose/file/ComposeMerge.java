@@ -48,7 +48,7 @@ final class ComposeMerge {
     private static String identity(ComposeKey key, ComposeNode item) {
         String target = item.get("target").or(item.get("source")).text();
         return switch (key.path) {
-            case "services.*.volumes", "services.*.devices" -> target;
+            case "services.*.volumes", "services.*.devices" -> target.replaceFirst("/$", "");
             case "services.*.secrets" -> target.startsWith("/") ? target : "/run/secrets/" + target;
             case "services.*.configs" -> target.startsWith("/") ? target : "/" + target;
             case "services.*.env_file" -> item.get("path").text();

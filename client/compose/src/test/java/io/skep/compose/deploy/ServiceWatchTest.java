@@ -51,6 +51,17 @@ class ServiceWatchTest {
         assertThat(observe(1, "updating", task("old", "shutdown", ""), pending)).isEqualTo(Phase.BLOCKED);
     }
 
+    @Test
+    void aGlobalServiceIsNotReadyDuringARestartDelay() {
+        JsonView service = new JsonView(Map.of("Spec", Map.of("Mode", Map.of("Global", Map.of()))));
+        JsonView delayed = new JsonView(SpecEdits.with(task("b", "ready", "").fields(), "ready", "DesiredState"));
+        watch.observe(
+                new DeployedService(service, List.of(task("a", "failed", "exit"), delayed), Set.of("a", "b")),
+                Instant.EPOCH);
+
+        assertThat(watch.status()).isEqualTo("0/1 running; last error: exit");
+    }
+
     private Phase observe(int second, String update, JsonView... tasks) {
         JsonView service = new JsonView(Map.of(
                 "Spec", Map.of("Mode", Map.of("Replicated", Map.of("Replicas", BigDecimal.ONE))),

@@ -171,6 +171,8 @@ class ComposeComparisonTest {
             case Number number
             when path.matches(".*\\.ulimits\\.[a-z]+") -> flatten(path, Map.of("soft", number, "hard", number), into);
             case Number mode when path.endsWith(".mode") -> put(path, "0" + Long.toOctalString(mode.longValue()), into);
+            // Skep keeps a final slash, as docker stack deploy does.
+            case String target when path.endsWith(".target") -> put(path, target.replaceFirst("/$", ""), into);
             case BigDecimal number -> put(path, number.stripTrailingZeros().toPlainString(), into);
             default -> put(path, value.toString(), into);
         }

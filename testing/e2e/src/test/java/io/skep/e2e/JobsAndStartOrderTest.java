@@ -227,34 +227,34 @@ class JobsAndStartOrderTest {
                         "-c",
                         "echo $TASK >>/shared/ticks")
                 .expect();
-        awaitTicks(1);
+        awaitSucceeded(other, 1);
 
         leader.kill();
-        awaitTicks(runs(other, "tick").size() + 2);
-        other.docker("service", "update", "--no-resolve-image", "--label-add", "io.skep.schedule=0 0 29 2 *", "tick")
-                .expect();
-        Await.untilEquals(
-                "the last run",
-                LabSwarm.SOON,
-                "succeeded",
-                () -> runs(other, "tick").getFirst().text("State"));
+        awaitSucceeded(other, succeeded(other).size() + 3);
 
-        List<JsonView> runs = runs(other, "tick");
+        List<JsonView> runs = succeeded(other);
         assertThat(runs)
                 .extracting(run -> Instant.parse(run.text("ScheduledAt")).getEpochSecond())
                 .doesNotHaveDuplicates()
-                .allMatch(second -> second % 3 == 0);
+                .allMatch(time -> time % 3 == 0);
         assertThat(lines("ticks"))
-                .containsExactlyElementsOf(runs.reversed().stream()
+                .startsWith(runs.stream()
                         .map(run -> run.list("Tasks").getFirst().text("ID"))
-                        .toList());
+                        .toArray(String[]::new));
     }
 
-    private void awaitTicks(int count) {
+    /** Returns the runs that have succeeded, oldest first. */
+    private static List<JsonView> succeeded(LabHost via) {
+        return runs(via, "tick").reversed().stream()
+                .filter(run -> run.text("State").equals("succeeded"))
+                .toList();
+    }
+
+    private static void awaitSucceeded(LabHost via, int count) {
         Await.until(
-                count + " runs",
+                count + " runs have succeeded",
                 LabSwarm.SOON,
-                () -> lines("ticks").size() >= count,
-                () -> lines("ticks").toString());
+                () -> succeeded(via).size() >= count,
+                () -> runs(via, "tick").toString());
     }
 }

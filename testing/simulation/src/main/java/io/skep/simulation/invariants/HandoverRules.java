@@ -212,12 +212,22 @@ public final class HandoverRules {
                 long all = count(state.tasks().values(), source)
                         - count(state.tasks().values(), node);
                 require(
-                        !(ofService > 1 || (ofService == 1 && all > 1)) || !PendingTaskCheck.canRun(state, node, task),
+                        !(ofService > 1 || (ofService == 1 && all > 1))
+                                || !PendingTaskCheck.canRun(state, node, task)
+                                || isReservedForPendingTask(state, node),
                         REBALANCE,
                         task,
                         "stays although " + node.getId() + " has fewer tasks");
             }
         }
+    }
+
+    /** A move leaves a node the resources of a global task that is pending there. */
+    private static boolean isReservedForPendingTask(ClusterState state, Node node) {
+        return state.tasksOfNode(node.getId()).stream()
+                .anyMatch(task -> TaskPredicates.is(task, TaskState.PENDING)
+                        && TaskPredicates.isLive(task)
+                        && task.getSpec().getResources().hasReservations());
     }
 
     private static long count(Collection<Task> tasks, Node node) {

@@ -65,6 +65,8 @@ class UpgradeTest {
                         .contains("the volume label io.skep.volume needs feature level 4");
             }
             assertThat(configureBackups(first).expectFailure()).contains("a backup repository needs feature level 4");
+            assertThat(useServiceFeatures(first))
+                    .allSatisfy(result -> assertThat(result.expectFailure()).contains("needs feature level 4"));
 
             replace(third, EngineKind.skepd());
             load.stopAndJoin();
@@ -88,7 +90,34 @@ class UpgradeTest {
                 .containsPattern("data +pinned +upgr[123] +current")
                 .containsPattern("shared +shared +- +unassigned");
         assertThat(third.skep("backup", "status").expect()).contains(lab.state() + "/repository");
+        useServiceFeatures(first).forEach(Shell.Result::expect);
+        assertThat(third.skep("secret", "versions", "secret-a").expect()).containsPattern("(?m)^2 ");
+        assertThat(third.skep("job", "ls").expect()).contains("0 0 29 2 *");
         downgradesAreRefused(third, released);
+    }
+
+    /** Rotates a secret, sets a node policy, and creates a service with each kind of label. */
+    private List<Shell.Result> useServiceFeatures(LabHost manager) throws IOException {
+        Path content = Files.writeString(lab.state().resolve("rotated"), "second version");
+        return List.of(
+                manager.skep("secret", "rotate", "--detach", "secret-a", content.toString()),
+                manager.skep("node", "policy", "--remove-down-after=36h"),
+                createJobWithLabel(manager, "io.skep.schedule=0 0 29 2 *"),
+                createJobWithLabel(manager, "io.skep.depends-on=web"),
+                createJobWithLabel(manager, "io.skep.shm-size=1m"));
+    }
+
+    private static Shell.Result createJobWithLabel(LabHost manager, String label) {
+        return manager.docker(
+                "service",
+                "create",
+                "--detach",
+                "--no-resolve-image",
+                "--mode=replicated-job",
+                "--label",
+                label,
+                "bb:1",
+                "true");
     }
 
     private static Shell.Result createWithVolume(LabHost manager, String kind) {

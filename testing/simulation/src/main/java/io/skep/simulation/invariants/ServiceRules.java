@@ -120,8 +120,18 @@ final class ServiceRules {
                 && before.getDesiredStateValue() <= TaskState.COMPLETE_VALUE) {
             past.ends.add(TaskPredicates.instant(after.getMeta().getUpdatedAt()));
             past.completed |= after.getStatus().getState() == TaskState.COMPLETE
-                    && !HandoverRules.takesOver(commit.before(), service, after);
+                    && !HandoverRules.takesOver(commit.before(), service, after)
+                    && !hasSuccessor(commit, service, after);
         }
+    }
+
+    /** Whether a task that was moving leaves its slot to a replacement, whose own end decides about restarts. */
+    private static boolean hasSuccessor(Commit commit, Service service, Task moving) {
+        return commit.before().tasksOfService(service.getId()).stream()
+                .filter(task ->
+                        isSameSlot(service, moving, task) && HandoverRules.takesOver(commit.before(), service, task))
+                .map(task -> commit.after().tasks().get(task.getId()))
+                .anyMatch(task -> task != null && task.getDesiredStateValue() <= TaskState.RUNNING_VALUE);
     }
 
     private static boolean hasEndedByItself(Task task) {

@@ -41,16 +41,21 @@ class MainTest {
 
     @Test
     void everySubcommandHasATestThroughTheRealBinary() throws IOException {
-        // ManualTest runs this page, and LocalClusterTest the two commands that create a cluster of their own.
-        String page = Files.readString(HOME.resolve("testing/e2e/src/test/data/manual/subcommands.md"));
-        assertThat(page).doesNotContain("<!-- not run");
+        // ManualTest runs these pages, and LocalClusterTest the two commands that create a cluster of their own.
+        StringBuilder pages = new StringBuilder();
+        try (Stream<Path> files = Files.list(HOME.resolve("testing/e2e/src/test/data/manual/subcommands"))) {
+            for (Path file : files.toList()) {
+                pages.append(Files.readString(file));
+            }
+        }
+        assertThat(pages).doesNotContain("<!-- not run");
         List<String> subcommands = leaves(Main.commandLine(terminal)).toList();
 
         assertThat(subcommands).contains("skep access check", "skep why");
         assertThat(subcommands)
-                .as("subcommands without a test in subcommands.md")
+                .as("subcommands without a test in manual/subcommands")
                 .filteredOn(subcommand -> !Pattern.compile("(?m)^    " + subcommand + "( |$)")
-                        .matcher(page)
+                        .matcher(pages)
                         .find())
                 .containsExactly("skep up", "skep down");
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(1)
 class ManualTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
-    private static final Path SUBCOMMANDS = HOME.resolve("testing/e2e/src/test/data/manual/subcommands.md");
+    private static final Path SUBCOMMANDS = HOME.resolve("testing/e2e/src/test/data/manual/subcommands");
 
     private final ManualCluster cluster = new ManualCluster();
 
@@ -40,8 +40,10 @@ class ManualTest {
 
     static List<String> pages() throws IOException {
         String selected = System.getenv().getOrDefault("SKEP_MANUAL_PAGE", "");
-        try (Stream<Path> docs = Files.walk(HOME.resolve("docs"))) {
-            return Stream.concat(Stream.of(SUBCOMMANDS, HOME.resolve("README.md")), docs.sorted())
+        try (Stream<Path> subcommands = Files.list(SUBCOMMANDS);
+                Stream<Path> docs = Files.walk(HOME.resolve("docs"))) {
+            return Stream.of(subcommands.sorted(), Stream.of(HOME.resolve("README.md")), docs.sorted())
+                    .flatMap(paths -> paths)
                     .map(page -> HOME.relativize(page).toString())
                     .filter(page -> page.endsWith(".md"))
                     .filter(page -> Stream.of(selected.split(",", -1)).anyMatch(page::endsWith))

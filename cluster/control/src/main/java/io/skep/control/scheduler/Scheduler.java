@@ -182,6 +182,8 @@ public final class Scheduler implements Loop {
         Event<Node> node = event.as(Kind.NODE);
         if (node != null) {
             observeNode(node);
+            // The outgoing writer of a volume counts as stopped once its node is down.
+            volumesChanged |= state.volumes().size() > 0 && Nodes.affectsPlacement(node);
         }
         Event<Task> task = event.as(Kind.TASK);
         if (event.kind() == Kind.VOLUME || (task != null && task.object().getVolumeClaimsCount() > 0)) {

@@ -49,7 +49,8 @@ public final class PendingTaskCheck {
         }
         for (Node node : state.nodes().values()) {
             if ((task.getNodeId().isEmpty() || task.getNodeId().equals(node.getId())) && canRun(state, node, task)) {
-                return "task " + task.getId() + " is pending although " + node.getId() + " can take it";
+                return "task " + task.getId() + " is pending although " + node.getId() + " can take it: "
+                        + task.getStatus().getErr();
             }
         }
         return null;

@@ -121,6 +121,7 @@ public final class RebalancePlanner {
     private RebalancePlanner(ClusterState state) {
         this.state = state;
         this.model = new PlacementModel(state);
+        model.reserveForPendingTasks();
         this.nodes = state.nodes().values().stream()
                 .filter(Nodes::isAvailable)
                 .map(Node::getId)

@@ -6,6 +6,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -33,6 +34,15 @@ public final class PlacementModel {
                     .forEach(load::add);
             loads.put(node.getId(), load);
         }
+    }
+
+    /** Sets aside the resources of tasks that wait for a particular node, as {@link NodeFit} does. */
+    public void reserveForPendingTasks() {
+        loads.forEach((nodeId, load) -> state.tasksOfNode(nodeId).stream()
+                .filter(task -> task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE)
+                // Not as desired tasks, which would count in the node's total.
+                .forEach(task -> load.add(
+                        task.toBuilder().setDesiredState(TaskState.SHUTDOWN).build())));
     }
 
     /** Returns the number of desired tasks on a node. */

@@ -6,10 +6,15 @@ import io.skep.control.ControlFixtures;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.Resources;
 import io.skep.wire.Service;
+import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.util.Arrays;
 import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -43,6 +48,38 @@ final class RebalancePlannerTest {
             }
         }
         return transaction.commit();
+    }
+
+    @Test
+    void leavesANodeTheResourcesOfATaskThatWaitsForIt() {
+        Transaction transaction = new Transaction(state(new int[][] {{2, 0, 0}}), ControlFixtures.START);
+        Resources memory = Resources.newBuilder().setMemoryBytes(1 << 20).build();
+        Service.Builder service =
+                Objects.requireNonNull(
+                        transaction.state().services().values().iterator().next())
+                        .toBuilder();
+        service.getSpecBuilder().getTaskBuilder().getResourcesBuilder().setReservations(memory);
+        transaction.put(Kind.SERVICE, service.build());
+        for (Task task : List.copyOf(transaction.state().tasks().values())) {
+            transaction.put(
+                    Kind.TASK,
+                    task.toBuilder().setSpec(service.getSpec().getTask()).build());
+        }
+        for (Node node : List.copyOf(transaction.state().nodes().values())) {
+            Node.Builder small = node.toBuilder();
+            small.getDescriptionBuilder().setResources(memory);
+            transaction.put(Kind.NODE, small.build());
+        }
+        transaction.put(
+                Kind.TASK,
+                ControlFixtures.task("waiting", service.build(), 0)
+                        .setServiceId("global")
+                        .setNodeId("1")
+                        .build());
+
+        assertThat(RebalancePlanner.plan(transaction.commit(), Set.of()).moves())
+                .extracting(RebalancePlan.PlannedMove::targetId)
+                .containsExactly("2");
     }
 
     private static int[][] afterMoves(int[][] counts, RebalancePlan plan) {

@@ -222,11 +222,10 @@ public final class HandoverRules {
         }
     }
 
-    /** A move leaves a node the resources of a global task that is pending there. */
+    /** A move leaves a node the resources of a global task that waits for it. */
     private static boolean isReservedForPendingTask(ClusterState state, Node node) {
         return state.tasksOfNode(node.getId()).stream()
-                .anyMatch(task -> TaskPredicates.is(task, TaskState.PENDING)
-                        && TaskPredicates.isLive(task)
+                .anyMatch(task -> task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE
                         && task.getSpec().getResources().hasReservations());
     }
 

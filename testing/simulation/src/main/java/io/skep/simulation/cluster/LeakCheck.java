@@ -6,7 +6,9 @@ import io.skep.simulation.invariants.Invariants;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
+import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -155,7 +157,7 @@ final class LeakCheck {
                 loops.add(loop);
             }
         });
-        ClusterState state = part.store.state();
+        ClusterState state = withoutAutomaticRebalance(part.store.state(), part.process.instant());
         for (ControlLoop loop : loops) {
             Instant now = part.process.instant();
             ControlLoop fresh = new ControlLoop(state, now, new SimulatedIds(new Random(1)), part.consensus::members);
@@ -178,6 +180,18 @@ final class LeakCheck {
             requireIdle(manager, fresh, state, now);
             requireIdle(manager, fresh, state, now.plusSeconds(1));
         }
+    }
+
+    /** A new leader starts an automatic rebalance, as it cannot know whether a node has just become available. */
+    private static ClusterState withoutAutomaticRebalance(ClusterState state, Instant now) {
+        Cluster.Builder cluster = Objects.requireNonNull(state.cluster()).toBuilder();
+        if (!cluster.getNodePolicy().getAutoRebalance()) {
+            return state;
+        }
+        cluster.getNodePolicyBuilder().setAutoRebalance(false);
+        Transaction transaction = new Transaction(state, now);
+        transaction.put(Kind.CLUSTER, cluster.build());
+        return transaction.commit();
     }
 
     private void requireIdle(String manager, ControlLoop fresh, ClusterState state, Instant now) {

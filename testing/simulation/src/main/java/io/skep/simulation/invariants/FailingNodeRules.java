@@ -14,7 +14,7 @@ import java.util.Map;
 
 /**
  * Checks that the scheduler avoids a node on which a service version failed five times within five minutes, as long as
- * another node can take the task.
+ * another node can take the task. A rebalance may try such a node, because the old task stays if the new one fails.
  */
 final class FailingNodeRules {
     private static final int FAILURES_MAX = 5;
@@ -51,7 +51,9 @@ final class FailingNodeRules {
             }
             for (CommittedChange.OfTask each : tasks) {
                 if ((each.before() == null || each.before().getNodeId().isEmpty())
-                        && !each.task().getNodeId().isEmpty()) {
+                        && !each.task().getNodeId().isEmpty()
+                        && TaskPredicates.inSlot(change.after(), service, each.task()).stream()
+                                .noneMatch(HandoverRules::isRebalancing)) {
                     checkPlacement(change, each.asScheduled());
                 }
             }

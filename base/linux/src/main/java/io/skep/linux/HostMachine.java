@@ -6,9 +6,13 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** Reports the host's name, architecture and memory, and this process's descriptor and thread counts. */
 public final class HostMachine {
+    /** Counted from the end of the command's name. */
+    private static final int START_TIME_FIELD = 20;
+
     private HostMachine() {}
 
     /** Returns the host name; on Linux, that of this process's UTS namespace. */
@@ -47,6 +51,20 @@ public final class HostMachine {
             return entries.count();
         } catch (IOException e) {
             return 0;
+        }
+    }
+
+    /** Returns the time since this process started, whatever the system clock did since; zero if it is unknown. */
+    public static Duration processAge() {
+        try {
+            String status = Files.readString(Path.of("/proc/self/stat"));
+            // Both times are in hundredths of a second since the boot.
+            String started = status.substring(status.lastIndexOf(')')).split(" ", -1)[START_TIME_FIELD];
+            String now =
+                    Files.readString(Path.of("/proc/uptime")).split(" ", -1)[0].replace(".", "");
+            return Duration.ofMillis(10 * Math.max(0, Long.parseLong(now) - Long.parseLong(started)));
+        } catch (IOException e) {
+            return Duration.ZERO;
         }
     }
 

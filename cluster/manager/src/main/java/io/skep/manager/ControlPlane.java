@@ -153,8 +153,8 @@ public final class ControlPlane implements AutoCloseable {
         participation.setReportedManagers(peers.stream().map(Peer::getAddr).toList());
     }
 
-    private void onNodeLost(String nodeId) {
-        sessionReports.reportLost(nodeId);
+    private void onNodeLost(String nodeId, boolean exited) {
+        sessionReports.reportLost(nodeId, exited);
     }
 
     /** Returns the hosts that were rejected lately as copies of a node. */

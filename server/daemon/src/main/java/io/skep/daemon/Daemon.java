@@ -264,7 +264,8 @@ final class Daemon {
                 swarm.dockerDataRoot(),
                 swarm.backupInterval(),
                 conditions,
-                clock);
+                clock,
+                HostMachine.processAge());
     }
 
     private @Nullable LanDnsService lanNames() {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
  * @param backupInterval the shortest time between a manager's local backups; zero disables them
  * @param conditions this node's conditions, which it reports to the managers
+ * @param startTime how long the daemon took to get this far in its start
  */
 public record NodeSettings(
         Path dataRoot,
@@ -44,7 +45,8 @@ public record NodeSettings(
         Optional<Path> dockerDataRoot,
         Duration backupInterval,
         NodeConditions conditions,
-        TrustedClock clock) {
+        TrustedClock clock,
+        Duration startTime) {
     public NodeSettings {
         genericResources = List.copyOf(genericResources);
         managerHints = List.copyOf(managerHints);

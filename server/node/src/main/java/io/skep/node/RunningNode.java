@@ -839,6 +839,7 @@ final class RunningNode implements AutoCloseable {
                                 .map(Subnet::text)
                                 .toList())
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
+                .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)
                 .build();
     }

@@ -113,7 +113,8 @@ final class TestNodes implements AutoCloseable {
                 Optional.empty(),
                 backupInterval,
                 conditions,
-                clock));
+                clock,
+                Duration.ZERO));
         node.start();
         running.put(host, node);
         return node;

@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Before that, after {@link #UNKNOWN_AFTER_PERIODS} periods without a report, the node's state becomes unknown: it
  * keeps its tasks but gets no new ones.
  *
+ * <p>A slow host needs longer to restart its daemon than a manager waits. If the host is still up, the node is unknown
+ * for a time that grows with the duration of its last start, and only then down.
+ *
  * <p>After a node switches managers, both may list it for a while. It is lost only when all of them have lost it.
  *
  * <p>A stalled leader (a paused VM, a long GC pause) has received no reports. It restarts the grace periods when it
@@ -61,6 +64,13 @@ public final class NodeLiveness implements Loop {
     /** How long a node that does not list its unconfirmed tasks gets to report those that ended while it was off. */
     static final Duration REPORTED_AFTER = Duration.ofSeconds(5);
 
+    /** A daemon that starts within this time is back from a restart before its node is reported lost. */
+    private static final Duration FAST_START = Duration.ofMillis(1500);
+
+    /** A restart includes the stop, the recovery of the containers and the new session, beside the running tasks. */
+    private static final int STARTS_PER_RESTART = 10;
+
+    private static final Duration RESTART_GRACE_MAX = Duration.ofMinutes(1);
     private static final String DOWN_MESSAGE = "heartbeat failure";
     private static final String UNKNOWN_MESSAGE = "no manager has a session with the node";
 
@@ -69,6 +79,9 @@ public final class NodeLiveness implements Loop {
 
     /** Stands for the manager of a worker that has not reconnected since the cluster was restored. */
     private static final String RESTORE = "(restore)";
+
+    /** Stands for the manager of a node whose daemon may be restarting. */
+    private static final String RESTART = "(restart)";
 
     /**
      * One manager's report that a node is alive.
@@ -161,10 +174,24 @@ public final class NodeLiveness implements Loop {
             known.remove(manager);
             known.remove(UNKNOWN_MANAGER);
             if (known.isEmpty()) {
-                markDown(transaction, id);
+                Duration grace = report.getExitedNodeIdsList().contains(id)
+                        ? restartGrace(transaction.state().nodes().get(id))
+                        : Duration.ZERO;
+                if (grace.isPositive()) {
+                    recordLease(id, RESTART, new Lease(now, now.plus(grace)));
+                } else {
+                    markDown(transaction, id);
+                }
             }
         }
         return CommandResults.empty();
+    }
+
+    private static Duration restartGrace(@Nullable Node node) {
+        Duration start =
+                Duration.ofMillis(node == null ? 0 : node.getDescription().getStartMillis());
+        Duration grace = start.minus(FAST_START).multipliedBy(STARTS_PER_RESTART);
+        return grace.compareTo(RESTART_GRACE_MAX) < 0 ? grace : RESTART_GRACE_MAX;
     }
 
     @Override
@@ -309,6 +336,7 @@ public final class NodeLiveness implements Loop {
     private void recordLease(String nodeId, String managerId, Lease lease) {
         Map<String, Lease> known = leases.computeIfAbsent(nodeId, id -> new HashMap<>());
         known.remove(RESTORE);
+        known.remove(RESTART);
         known.put(managerId, lease);
         nextCheck = earlier(nextCheck, lease.doubtedAt());
     }

@@ -104,6 +104,49 @@ class NodeLivenessTest {
         assertThat(List.of(state("w1"), state("w2"))).containsOnly(NodeStatus.State.DOWN);
     }
 
+    private void registerWithStartTime(String id, int startMillis) {
+        leader.run(Command.newBuilder()
+                .setRegisterNode(RegisterNode.newBuilder()
+                        .setNodeId(id)
+                        .setManagerId("m1")
+                        .setDescription(stored(id).getDescription().toBuilder().setStartMillis(startMillis))));
+    }
+
+    private void reportExited(String id) {
+        leader.run(Command.newBuilder()
+                .setReportSessions(ReportSessions.newBuilder()
+                        .setManagerId("m1")
+                        .addLostNodeIds(id)
+                        .addExitedNodeIds(id)));
+    }
+
+    @Test
+    void onlyASlowHostGetsTimeToRestartItsDaemon() {
+        registerWithStartTime("w1", 3500);
+        registerWithStartTime("w2", 700);
+        reportExited("w1");
+        reportExited("w2");
+        assertThat(List.of(state("w1"), state("w2"))).containsExactly(NodeStatus.State.UNKNOWN, NodeStatus.State.DOWN);
+
+        passWithReports(Duration.ofSeconds(19), "m1");
+        // A repeated report does not extend the time.
+        reportExited("w1");
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.UNKNOWN);
+        passWithReports(Duration.ofSeconds(2), "m1");
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.DOWN);
+    }
+
+    @Test
+    void aSlowHostThatIsUnreachableIsDownAtOnceEvenRightAfterARestart() {
+        registerWithStartTime("w1", 3500);
+        reportExited("w1");
+        register("w1", "m1");
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.READY);
+
+        report("m1", List.of(), List.of("w1"));
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.DOWN);
+    }
+
     @Test
     void aLostNodeIsDownAtOnceAndTheOthersAreNot() {
         report("m1", List.of("w1", "w2"), List.of());

@@ -31,7 +31,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +89,13 @@ public final class Dispatcher implements AutoCloseable {
     private static final Duration REGISTRATION_INTERVAL = Duration.ofSeconds(8);
     private static final int REGISTRATIONS_MAX = 3;
 
+    /** Is told of a node whose session has expired. */
+    @FunctionalInterface
+    public interface LossListener {
+        /** @param exited whether the node's host closed the connection, and so was still up */
+        void onLost(String nodeId, boolean exited);
+    }
+
     private static final class Entry {
         final NodeSession session;
         final long registeredNanos;
@@ -107,7 +113,7 @@ public final class Dispatcher implements AutoCloseable {
     private final ManagerEnvironment ports;
     private final IdSource ids;
     private final Deadline.Ticker ticker;
-    private final Consumer<String> lost;
+    private final LossListener lost;
     private final ConcurrentHashMap<String, Entry> byNode = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
@@ -122,7 +128,7 @@ public final class Dispatcher implements AutoCloseable {
      * @param managers supplies the manager list for nodes
      * @param lost called for each node whose session expires
      */
-    public Dispatcher(ManagerEnvironment ports, Supplier<List<WeightedPeer>> managers, Consumer<String> lost) {
+    public Dispatcher(ManagerEnvironment ports, Supplier<List<WeightedPeer>> managers, LossListener lost) {
         this.ports = ports;
         this.store = ports.store();
         this.managers = managers;
@@ -355,7 +361,8 @@ public final class Dispatcher implements AutoCloseable {
                         "dispatcher: session expired node.id={}: {}",
                         session.nodeId(),
                         silent ? "node is unreachable" : "heartbeat timeout");
-                lost.accept(session.nodeId());
+                ConnectionLiveness link = session.liveness();
+                lost.onLost(session.nodeId(), link != null && !link.isOpen());
                 session.close(mustDisconnect());
             }
         }

@@ -9,7 +9,6 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ReportSessions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,7 +124,7 @@ public final class ManagerFailureDetector implements AutoCloseable {
     }
 
     private void checkSuspects() {
-        List<String> lost = new ArrayList<>();
+        Map<String, Boolean> lost = new LinkedHashMap<>();
         synchronized (this) {
             long now = ports.ticker().nanoTime();
             long passed = Math.min(now - lookedNanos, 2 * INTERVAL.toNanos());
@@ -139,7 +138,7 @@ public final class ManagerFailureDetector implements AutoCloseable {
                     return true;
                 }
                 if (isLost(suspect, passed)) {
-                    lost.add(each.getKey());
+                    lost.put(each.getKey(), suspect.refused);
                     return true;
                 }
                 probe(suspect, member.address());
@@ -178,12 +177,14 @@ public final class ManagerFailureDetector implements AutoCloseable {
     }
 
     /** Reports on behalf of an unreachable manager that its own node is lost. */
-    private void reportDown(String managerId) {
-        LOG.info("manager monitor: manager is unreachable, reporting its node as down node.id={}", managerId);
+    private void reportDown(String managerId, boolean exited) {
+        LOG.info("manager monitor: manager is unreachable, reporting its node as lost node.id={}", managerId);
         var _ = router.execute(Command.newBuilder()
                 .setRequestId(ports.ids().nextId())
-                .setReportSessions(
-                        ReportSessions.newBuilder().setManagerId(managerId).addLostNodeIds(managerId))
+                .setReportSessions(ReportSessions.newBuilder()
+                        .setManagerId(managerId)
+                        .addLostNodeIds(managerId)
+                        .addAllExitedNodeIds(exited ? List.of(managerId) : List.of()))
                 .build());
     }
 

@@ -8,9 +8,9 @@ import io.skep.wire.ReportSessions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,9 @@ public final class SessionReporter implements AutoCloseable {
     private final Supplier<Duration> heartbeatPeriod;
     private final Runnable onUnheard;
 
-    private Set<String> lost = new LinkedHashSet<>();
+    /** The lost nodes, and whether each one's daemon has exited on a host that is up. */
+    private Map<String, Boolean> lost = new LinkedHashMap<>();
+
     private @Nullable ScheduledFuture<?> alarm;
     private boolean reporting;
     private boolean closed;
@@ -66,8 +68,8 @@ public final class SessionReporter implements AutoCloseable {
     }
 
     /** Reports at once that a node stopped sending heartbeats. */
-    public synchronized void reportLost(String nodeId) {
-        lost.add(nodeId);
+    public synchronized void reportLost(String nodeId, boolean exited) {
+        lost.put(nodeId, exited);
         if (!reporting) {
             scheduleReport(Duration.ZERO);
         }
@@ -95,14 +97,14 @@ public final class SessionReporter implements AutoCloseable {
     }
 
     private void report() {
-        Set<String> gone;
+        Map<String, Boolean> gone;
         synchronized (this) {
             if (closed || reporting) {
                 return;
             }
             reporting = true;
             gone = lost;
-            lost = new LinkedHashSet<>();
+            lost = new LinkedHashMap<>();
         }
         List<String> live = new ArrayList<>(liveNodes.get());
         // One that came back in the meantime is not lost.
@@ -112,12 +114,15 @@ public final class SessionReporter implements AutoCloseable {
                         .setReportSessions(ReportSessions.newBuilder()
                                 .setManagerId(ports.consensus().selfId())
                                 .addAllNodeIds(live)
-                                .addAllLostNodeIds(gone))
+                                .addAllLostNodeIds(gone.keySet())
+                                .addAllExitedNodeIds(gone.keySet().stream()
+                                        .filter(id -> gone.getOrDefault(id, false))
+                                        .toList()))
                         .build())
                 .whenComplete((executed, failure) -> reported(gone, failure));
     }
 
-    private void reported(Set<String> gone, @Nullable Throwable failure) {
+    private void reported(Map<String, Boolean> gone, @Nullable Throwable failure) {
         if (failure != null) {
 
             LOG.debug("dispatcher: failed to report sessions to the leader, retrying: {}", Causes.message(failure));
@@ -127,7 +132,7 @@ public final class SessionReporter implements AutoCloseable {
         synchronized (this) {
             reporting = false;
             if (failure != null) {
-                lost.addAll(gone);
+                gone.forEach(lost::putIfAbsent);
             }
             scheduleReport(failure == null && !lost.isEmpty() ? Duration.ZERO : interval);
         }

@@ -47,7 +47,13 @@ class SessionTimingTest {
     private final LeaderRuntime runtime = new LeaderRuntime(ports);
     private final CommandRouter router = new CommandRouter(ports, new VersionWatch(store), runtime);
     private final List<String> lost = new ArrayList<>();
-    private final Dispatcher dispatcher = new Dispatcher(ports, List::of, lost::add);
+    private final List<String> exited = new ArrayList<>();
+    private final Dispatcher dispatcher = new Dispatcher(ports, List::of, (node, hasExited) -> {
+        lost.add(node);
+        if (hasExited) {
+            exited.add(node);
+        }
+    });
     private final List<NodeSession> dropped = new ArrayList<>();
     private final StatusReports reports = new StatusReports(ports, router, (session, status) -> dropped.add(session));
 
@@ -136,6 +142,7 @@ class SessionTimingTest {
         interrupted.speak();
         time.advance(Duration.ofMillis(300));
         assertThat(lost).containsExactlyInAnyOrder("silent", "closed");
+        assertThat(exited).containsExactly("closed");
         time.advance(Duration.ofSeconds(5));
         assertThat(dispatcher.liveNodes()).containsExactlyInAnyOrder("interrupted", "well");
     }

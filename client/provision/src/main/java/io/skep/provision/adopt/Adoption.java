@@ -139,6 +139,8 @@ public final class Adoption {
             if (!first.isPastDocker() && order.size() > 1) {
                 hosts.status(host, "demoting the other managers");
                 swarm.demoteAllExcept(node.id(), timeout);
+                // A Docker that still has a manager's certificate when its leader is replaced never gets another.
+                hosts.step(hosts.others(journal), "await-demotion", "waiting for its worker certificate");
             }
             hosts.step(List.of(host), host == first ? "convert-manager" : "convert-worker", "replacing Docker");
             hosts.status(host, "starting its tasks");

@@ -70,6 +70,7 @@ public final class HostAdoption {
             switch (step) {
                 case "prepare" -> prepare();
                 case "resume" -> resume();
+                case "await-demotion" -> awaitWorkerCertificate(DockerHostRecord.query());
                 case "convert-manager" -> convert(true);
                 case "convert-worker" -> convert(false);
                 case "check-undo" -> checkUndo();
@@ -130,9 +131,6 @@ public final class HostAdoption {
         if (stage() == AdoptionStage.PREPARED) {
             engine.use(configuration, DockerDataCopy::images);
             DockerHostRecord docker = DockerHostRecord.query();
-            if (!manager) {
-                awaitWorkerCertificate(docker);
-            }
             // A rehearsal, so that what can be known to fail does so while Docker still runs.
             var _ = readIdentity(docker, configuration, manager);
             docker.write(RECORD);

@@ -100,6 +100,25 @@ final class Membership {
         }
     }
 
+    /** A daemon responds after 20 s at the latest, but continues to join, which a slow host may need. */
+    private void join(RemoteApi api, Map<String, Object> request) throws IOException {
+        try {
+            api.post("/swarm/join", request);
+        } catch (RemoteApi.RejectedException e) {
+            if (!String.valueOf(e.getMessage()).contains("will continue in the background")) {
+                throw e;
+            }
+            HostTasks.await(timeout, () -> {
+                JsonView info = api.get("/info");
+                String error = info.text("Swarm", "Error");
+                return info.text("Swarm", "LocalNodeState").equals("active")
+                        ? ""
+                        : "the node has not joined: "
+                                + (error.isEmpty() ? "check that it reaches the managers' port" : error);
+            });
+        }
+    }
+
     private void enter(HostPlan host, String token, List<String> managers) throws IOException {
         RemoteApi api = hosts.driver(host.host()).api();
         String id = host.facts().nodeId();
@@ -115,8 +134,8 @@ final class Membership {
         if (joins) {
             progress.status(
                     host.host().name(), "joining as a " + host.host().role().text());
-            api.post(
-                    "/swarm/join",
+            join(
+                    api,
                     Map.of(
                             "ListenAddr",
                             listenAddress(host),

@@ -266,6 +266,29 @@ final class ClusterFaultsTest {
         }
     }
 
+    /** The clone builds itself and all packages first. It has the last commit, not the working tree. */
+    @Test
+    void clonesAndRunsTheThreeCommands() throws IOException {
+        try (DebianLab lab = new DebianLab("clg", "10.62.76")) {
+            ProvisionedLab laptop = new ProvisionedLab(lab);
+            List<DebianHost> hosts = lab.addBare(1, 2);
+            hosts.get(1)
+                    .shell("echo pi:secret | chpasswd; sed -i s/NOPASSWD:// /etc/sudoers.d/pi")
+                    .expect();
+            laptop.run(
+                    0,
+                    "git clone file://%s skep; ln -s ../skep/bin/skep bin/".formatted(System.getProperty("skep.home")));
+            String skep = "SKEP_SUDO_PASSWORD=secret skep cluster ";
+
+            laptop.run(
+                    0,
+                    skep + "init " + hosts.get(0).name() + " pi@" + hosts.get(1).address());
+            laptop.run(0, skep + "apply");
+
+            assertThat(laptop.nodes()).containsExactly("clg1 Ready manager", "clg2 Ready");
+        }
+    }
+
     /** The hosts share this machine's processors, so each installation also waits, as a board does for its own. */
     @Test
     void measuresThreeAndTenHosts() throws IOException {

@@ -177,6 +177,13 @@ public final class LinuxFiles {
         }
     }
 
+    /** Returns whether a file has any extended attribute; links are not followed. */
+    public static boolean hasExtendedAttributes(Path path) {
+        try (NativeCall call = new NativeCall()) {
+            return call.call(NativeCall.function("llistxattr"), call.pointer(path), 0, 0) > 0;
+        }
+    }
+
     /** Returns an extended attribute of an open file, or nothing when it has none. */
     public static byte[] extendedAttribute(int descriptor, String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {

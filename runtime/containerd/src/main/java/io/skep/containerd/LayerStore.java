@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -164,11 +165,18 @@ public final class LayerStore {
      * @param index of the layer; those below it must be there
      */
     public void unpack(Descriptor layer, List<String> diffIds, int index, Lease lease) throws IOException {
+        unpack(layer, diffIds, index, null, lease);
+    }
+
+    /** Unpacks one layer, unless it is there, from its staged files if it has any that fit. */
+    public void unpack(Descriptor layer, List<String> diffIds, int index, @Nullable StagedLayer staged, Lease lease)
+            throws IOException {
         unpack(
                 layer,
                 diffIds.get(index),
                 chainId(diffIds.subList(0, index)),
                 chainId(diffIds.subList(0, index + 1)),
+                staged,
                 lease);
     }
 
@@ -179,6 +187,12 @@ public final class LayerStore {
      * @param parent name of the snapshot below, or the empty name
      */
     public void unpack(Descriptor layer, String diffId, String parent, String name, Lease lease) throws IOException {
+        unpack(layer, diffId, parent, name, null, lease);
+    }
+
+    private void unpack(
+            Descriptor layer, String diffId, String parent, String name, @Nullable StagedLayer staged, Lease lease)
+            throws IOException {
         // An existing snapshot may belong to a lease that is about to be released.
         lease.addSnapshot(snapshotter, name);
         if (has(name)) {
@@ -196,7 +210,8 @@ public final class LayerStore {
                 .getMountsList();
         boolean committed = false;
         try {
-            String applied = apply(layer, mounts, lease);
+            Optional<String> moved = staged == null ? Optional.empty() : staged.moveInto(mounts.getFirst());
+            String applied = moved.orElseGet(() -> apply(layer, mounts, lease));
             if (!applied.equals(diffId)) {
                 throw new IOException("layer " + layer.getDigest() + " has diff ID " + applied
                         + ", but the image config expects " + diffId);

@@ -19,7 +19,11 @@ public final class Tar {
     }
 
     public Tar directory(String name) {
-        return entry(name + "/", '5', 0755, "", new byte[0]);
+        return directory(name, 0755);
+    }
+
+    public Tar directory(String name, int mode) {
+        return entry(name + "/", '5', mode, "", new byte[0]);
     }
 
     public Tar link(String name, String target) {

@@ -35,10 +35,10 @@ import org.slf4j.LoggerFactory;
  * Pulls an image from its registry or from other nodes: resolves the name, selects the platform, downloads the missing
  * blobs, unpacks them and tags the image.
  *
- * <p>Layers are downloaded in parallel and unpacked from the bottom up while later ones are still arriving. A lease
- * holds all content until the name is written. After a failure the lease remains until it expires, so that the next
- * attempt resumes; if the disk is full, it is released at once. Pulls of the same name are serialized, so the second
- * finds everything in place. Interrupting the thread cancels a pull.
+ * <p>Layers are downloaded in parallel and committed from the bottom up; {@link LayerStaging} extracts upper ones
+ * early. A lease holds all content until the name is written. After a failure the lease remains until it expires, so
+ * that the next attempt resumes; if the disk is full, it is released at once. Pulls of the same name are serialized, so
+ * the second finds everything in place. Interrupting the thread cancels a pull.
  */
 final class ImagePull {
     private static final Logger LOG = LoggerFactory.getLogger(ImagePull.class);
@@ -245,7 +245,8 @@ final class ImagePull {
         }
         boolean fresh = false;
         Semaphore slots = new Semaphore(registries.settings().downloadsMax());
-        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (LayerStaging staging = new LayerStaging(store.layers(), lease);
+                ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 List<Future<Boolean>> arrivals = new ArrayList<>();
                 for (ContentDescriptor layer : layers) {
@@ -262,10 +263,11 @@ final class ImagePull {
                 ImageConfig config =
                         ImageConfig.parse(store.contents().read(configuration.digest(), ImageConfig.BYTES_MAX));
                 requireSameLayers(layers, config);
+                staging.start(executor, layers, config.diffIds(), arrivals);
                 for (int i = 0; i < layers.size(); i++) {
                     boolean fetched = arrivals.get(i).get();
                     fresh |= fetched;
-                    unpack(layers.get(i), config, i, fetched, lease, progress);
+                    unpack(layers.get(i), config, i, fetched, staging, lease, progress);
                 }
                 store.referenceSnapshot(configuration, config);
             } catch (ExecutionException e) {
@@ -364,9 +366,10 @@ final class ImagePull {
             ImageConfig config,
             int index,
             boolean fetched,
+            LayerStaging staging,
             Lease lease,
             Consumer<ImageProgress> progress)
-            throws IOException {
+            throws IOException, ExecutionException, InterruptedException {
         String id = shortId(layer);
         LayerStore snapshots = store.layers();
         String chain = LayerStore.chainId(config.diffIds().subList(0, index + 1));
@@ -375,7 +378,7 @@ final class ImagePull {
         if (!there) {
             progress.accept(new ImageProgress.Transfer(id, "Extracting", layer.size(), layer.size()));
         }
-        snapshots.unpack(ImageStore.descriptor(layer), config.diffIds(), index, lease);
+        snapshots.unpack(ImageStore.descriptor(layer), config.diffIds(), index, staging.await(index), lease);
         progress.accept(new ImageProgress.Status(id, there && !fetched ? "Already exists" : "Pull complete"));
     }
 

@@ -14,6 +14,7 @@ import io.skep.common.Timings;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.LayerStore;
+import io.skep.containerd.Lease;
 import io.skep.containerd.Tar;
 import io.skep.containerd.leases.DeleteRequest;
 import io.skep.containerd.leases.ListRequest;
@@ -48,6 +49,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -217,6 +219,33 @@ final class ImagesTest {
                 .leases()
                 .list(ListRequest.getDefaultInstance())
                 .getLeasesCount();
+    }
+
+    @Test
+    void pullsLargeLayersInParallelAndLeavesNoStagedFiles() throws Exception {
+        String name = registry.address + "/parallel:1";
+        published(
+                name,
+                TestImages.image(
+                        TestImages.layer("bin/first", LARGE_BYTES),
+                        TestImages.layer("bin/second", LARGE_BYTES),
+                        TestImages.layer("bin/third", LARGE_BYTES)));
+
+        assertThat(pull(name))
+                .filteredOn(line -> line.endsWith(": Pull complete"))
+                .hasSize(3);
+
+        Lease lease = store.lease("view");
+        List<Path> layers = LayerStore.lowerDirectories(store.layers()
+                .view("view", store.require(name, "").chainId(), lease.interceptor())
+                .getFirst());
+        assertThat(layers.get(0).resolve("bin/third")).hasSize(LARGE_BYTES);
+        assertThat(layers.get(1).resolve("bin/second")).hasSize(LARGE_BYTES);
+        assertThat(layers.get(2).resolve("bin/first")).hasSize(LARGE_BYTES);
+        store.lease("end").releaseAll("end", true);
+        try (Stream<Path> snapshots = Files.list(layers.getFirst().getParent().getParent())) {
+            assertThat(snapshots).as("the layers and the view").hasSize(4);
+        }
     }
 
     @Test

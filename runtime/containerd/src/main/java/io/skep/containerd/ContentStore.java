@@ -5,7 +5,6 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.skep.common.Digests;
 import io.skep.containerd.content.AbortRequest;
 import io.skep.containerd.content.DeleteContentRequest;
 import io.skep.containerd.content.Info;
@@ -25,8 +24,6 @@ import java.io.OutputStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
@@ -169,18 +166,17 @@ public final class ContentStore {
 
     /** Takes in a blob whose digest is not known before. */
     public StoredBlob write(String reference, InputStream in, Lease lease) throws IOException, InterruptedException {
-        return write(reference, Digests.sha256(), lease, out -> {
+        return write(reference, lease, out -> {
             in.transferTo(out);
             return Map.of();
         });
     }
 
     /** Takes in a blob while it is made. */
-    public StoredBlob write(String reference, MessageDigest sha256, Lease lease, Source source)
-            throws IOException, InterruptedException {
+    public StoredBlob write(String reference, Lease lease, Source source) throws IOException, InterruptedException {
         try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), 0)) {
-            Map<String, String> labels = source.write(new DigestOutputStream(upload, sha256));
-            StoredBlob stored = new StoredBlob(Digests.format(sha256.digest()), upload.sizeBytes());
+            Map<String, String> labels = source.write(upload);
+            StoredBlob stored = new StoredBlob(upload.digest(), upload.sizeBytes());
             // A record whose file is lost would make containerd discard the upload; this drops it.
             var _ = info(stored.digest());
             // A blob that is there already is not the lease's by the upload alone, and may be collected at this moment.

@@ -23,6 +23,7 @@ final class ContentUpload extends OutputStream {
     private ByteString chunk = ByteString.EMPTY;
     private long sentBytes;
     private boolean responsePending;
+    private String reportedDigest = "";
 
     /** containerd aborted the upload. */
     static final class RejectedException extends IOException {
@@ -78,6 +79,18 @@ final class ContentUpload extends OutputStream {
         }
     }
 
+    /** Returns the digest of all bytes so far. containerd computes it anyway, so they are not hashed twice. */
+    String digest() throws IOException {
+        if (!chunk.isEmpty()) {
+            send(template.toBuilder().setAction(WriteAction.WRITE), false);
+        }
+        send(template.toBuilder().setAction(WriteAction.STAT), false);
+        if (reportedDigest.isEmpty()) {
+            throw new IOException("containerd reported no digest for upload " + template.getRef());
+        }
+        return reportedDigest;
+    }
+
     /** Makes a blob of all that came, which is on disk on return; one that is there already is no failure. */
     void commit(String digest, long sizeBytes, Map<String, String> labels) throws IOException {
         try {
@@ -114,9 +127,11 @@ final class ContentUpload extends OutputStream {
             if (responsePending) {
                 awaitResponse();
             }
-            responsePending = true;
-            if (isLast) {
+            responsePending = !isLast && request.getAction() != WriteAction.STAT;
+            if (!responsePending) {
                 awaitResponse();
+            }
+            if (isLast) {
                 // The end of the call: unread, it would be left behind with its memory.
                 var _ = call.read();
             }
@@ -129,11 +144,13 @@ final class ContentUpload extends OutputStream {
     }
 
     private void awaitResponse() throws StatusException, InterruptedException {
-        if (call.read() == null) {
+        WriteContentResponse response = call.read();
+        if (response == null) {
             throw Status.UNAVAILABLE
                     .withDescription("containerd closed the upload stream")
                     .asException();
         }
+        reportedDigest = response.getDigest();
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.skep.engine.workspace;
 
 import io.skep.common.ChunkedInput;
-import io.skep.common.Digests;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
@@ -60,7 +59,7 @@ public final class BuildContents {
     /** Stores a blob while it is produced. */
     public ContentDescriptor write(String mediaType, ContentStore.Source source)
             throws IOException, InterruptedException {
-        ContentStore.StoredBlob stored = contents.write(reference(), Digests.sha256(), lease, source);
+        ContentStore.StoredBlob stored = contents.write(reference(), lease, source);
         return new ContentDescriptor(mediaType, stored.digest(), stored.size());
     }
 

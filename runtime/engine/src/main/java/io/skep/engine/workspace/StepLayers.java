@@ -1,6 +1,5 @@
 package io.skep.engine.workspace;
 
-import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;
@@ -11,7 +10,6 @@ import io.skep.engine.file.MountedRoot;
 import io.skep.engine.workspace.BuildWorkspace.LayerUse;
 import io.skep.engine.workspace.BuildWorkspace.Tree;
 import io.skep.image.oci.ContentDescriptor;
-import io.skep.linux.NativeSha256;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -153,11 +151,10 @@ final class StepLayers {
 
     private Tree compress(Tree on, Path upper) throws IOException, InterruptedException {
         String[] diffId = {""};
-        ContentStore.StoredBlob stored = contents.write(
-                "build-" + UUID.randomUUID(), NativeSha256.find().orElseGet(Digests::sha256), lease, out -> {
-                    diffId[0] = LayerArchive.write(upper, out);
-                    return Map.of(LayerStore.UNCOMPRESSED, diffId[0]);
-                });
+        ContentStore.StoredBlob stored = contents.write("build-" + UUID.randomUUID(), lease, out -> {
+            diffId[0] = LayerArchive.write(upper, out);
+            return Map.of(LayerStore.UNCOMPRESSED, diffId[0]);
+        });
         return on.with(new ContentDescriptor(COMPRESSED, stored.digest(), stored.size()), diffId[0]);
     }
 

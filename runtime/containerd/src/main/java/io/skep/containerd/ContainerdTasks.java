@@ -122,11 +122,12 @@ public final class ContainerdTasks {
 
     /** Waits for the end of a process, also across restarts of containerd. */
     public Exit await(String id, String execId) throws InterruptedException {
-        while (true) {
+        // Most exec processes are short, and cheaper to await on a connection of their own; see UnaryChannel.
+        for (boolean direct = !execId.isEmpty(); ; direct = false) {
             try {
-                WaitResponse response = containerd
-                        .tasks()
-                        .withWaitForReady()
+                WaitResponse response = (direct
+                                ? containerd.tasks()
+                                : containerd.tasks().withWaitForReady())
                         .wait(WaitRequest.newBuilder()
                                 .setContainerId(id)
                                 .setExecId(execId)

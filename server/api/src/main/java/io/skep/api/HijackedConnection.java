@@ -29,6 +29,8 @@ final class HijackedConnection implements DuplexStream {
     private static final int TRICKLE_COUNT_MIN = 8;
     private static final long GATHER_NANOS = 3_000_000;
 
+    private static final SendBuffers BUFFERS = new SendBuffers();
+
     private final Channel channel;
     private final ResponseWriter outgoing;
     private final HttpHeaders request;
@@ -107,6 +109,18 @@ final class HijackedConnection implements DuplexStream {
         begun.await();
         expectAnswer();
         outgoing.write(Unpooled.wrappedBuffer(piece));
+    }
+
+    @Override
+    public void write(byte[] header, byte[] payload, int length) throws IOException, InterruptedException {
+        if (length < SendBuffers.BYTES_MIN || header.length + length > SendBuffers.BYTES_MAX) {
+            DuplexStream.super.write(header, payload, length);
+            return;
+        }
+        begun.await();
+        expectAnswer();
+        ByteBuf buffer = BUFFERS.take().writeBytes(header).writeBytes(payload, 0, length);
+        outgoing.awaitCapacity(channel.writeAndFlush(buffer).addListener(_ -> BUFFERS.recycle(buffer)));
     }
 
     @Override

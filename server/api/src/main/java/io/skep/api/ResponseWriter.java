@@ -32,7 +32,11 @@ final class ResponseWriter {
      * @throws IOException when the client is gone
      */
     void write(Object message) throws IOException, InterruptedException {
-        ChannelFuture written = channel.writeAndFlush(message);
+        awaitCapacity(channel.writeAndFlush(message));
+    }
+
+    /** Waits as {@link #write} does, after a write that the caller has started. */
+    void awaitCapacity(ChannelFuture written) throws IOException, InterruptedException {
         ChannelFuture before = last.getAndSet(written);
         boolean underWay = !written.isDone() && channel.isActive();
         if (underWay && channel.isWritable()) {

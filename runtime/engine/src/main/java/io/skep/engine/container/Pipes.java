@@ -14,8 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +41,10 @@ public final class Pipes implements AutoCloseable {
     private static final int PIPE_BYTES = 256 << 10;
 
     private static final int CHUNK_BYTES = 8 << 10;
+
+    /** What is read at once while several pipes are busy. */
+    private static final int SHARED_PIPE_BYTES = 64 << 10;
+
     private static final int EVENTS_MAX = 64;
     private static final long STOP = 0;
     private static final Duration RETRY = Duration.ofMillis(2);
@@ -56,12 +62,22 @@ public final class Pipes implements AutoCloseable {
         void end();
     }
 
+    private record ReadBuffer(MemorySegment memory, byte[] bytes) {
+        ReadBuffer(Arena arena, int size) {
+            this(arena.allocate(size), new byte[size]);
+        }
+    }
+
     private final Executor executor;
     private final int epoll;
     private final int stop;
     private final AtomicLong lastKey = new AtomicLong(STOP);
     private final Map<Long, Handle> handles = new ConcurrentHashMap<>();
     private final Thread thread;
+
+    /** Allocating and clearing a full-size buffer for each wake-up would cost more than the read. */
+    private final AtomicReference<@Nullable ReadBuffer> spare =
+            new AtomicReference<>(new ReadBuffer(Arena.ofAuto(), PIPE_BYTES));
 
     /**
      * Starts the thread.
@@ -113,6 +129,12 @@ public final class Pipes implements AutoCloseable {
         handles.put(writing.key, writing);
         LinuxPipes.epollAdd(epoll, writing.fd, LinuxPipes.EPOLLONESHOT, writing.key);
         return writing;
+    }
+
+    /** Returns the reusable buffer, or one from the arena while another pipe uses that. */
+    private ReadBuffer takeLargeBuffer(Arena arena) {
+        ReadBuffer reused = spare.getAndSet(null);
+        return reused == null ? new ReadBuffer(arena, SHARED_PIPE_BYTES) : reused;
     }
 
     private void run() {
@@ -188,8 +210,8 @@ public final class Pipes implements AutoCloseable {
         private final ReentrantLock lock = new ReentrantLock();
         private boolean closed;
 
-        /** The most that came at once since the pipe was last found empty. */
-        private int mostBytes;
+        /** Whether a read has filled a small buffer since the pipe was last found empty. */
+        private boolean busy;
 
         private PipeReader(int fd, Sink sink) {
             super(fd);
@@ -203,14 +225,14 @@ public final class Pipes implements AutoCloseable {
 
         private void drain() {
             lock.lock();
+            ReadBuffer large = null;
             try (Arena arena = Arena.ofConfined()) {
                 // Most containers write little at a time, and a few much: what was read last says which.
-                int room = Math.clamp(2L * mostBytes, CHUNK_BYTES, PIPE_BYTES);
-                MemorySegment chunk = arena.allocate(room);
-                byte[] bytes = new byte[room];
-                mostBytes = 0;
+                large = busy ? takeLargeBuffer(arena) : null;
+                ReadBuffer buffer = large == null ? new ReadBuffer(arena, CHUNK_BYTES) : large;
+                busy = false;
                 while (!closed) {
-                    int length = LinuxPipes.read(fd, chunk);
+                    int length = LinuxPipes.read(fd, buffer.memory());
                     if (length == 0) {
                         finish();
                         return;
@@ -219,13 +241,12 @@ public final class Pipes implements AutoCloseable {
                         watch(LinuxPipes.EPOLLIN);
                         return;
                     }
-                    MemorySegment.copy(chunk, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);
-                    sink.accept(bytes, length);
-                    mostBytes = Math.max(mostBytes, length);
-                    if (length == room && room < PIPE_BYTES) {
-                        room = Math.min(2 * room, PIPE_BYTES);
-                        chunk = arena.allocate(room);
-                        bytes = new byte[room];
+                    MemorySegment.copy(buffer.memory(), ValueLayout.JAVA_BYTE, 0, buffer.bytes(), 0, length);
+                    sink.accept(buffer.bytes(), length);
+                    busy |= length >= CHUNK_BYTES;
+                    if (busy && large == null) {
+                        large = takeLargeBuffer(arena);
+                        buffer = large;
                     }
                 }
             } catch (IOException e) {
@@ -235,6 +256,10 @@ public final class Pipes implements AutoCloseable {
                 Thread.currentThread().interrupt();
                 finish();
             } finally {
+                // One from the arena has just been freed.
+                if (large != null && large.memory().scope().isAlive()) {
+                    spare.set(large);
+                }
                 lock.unlock();
             }
         }

@@ -43,12 +43,16 @@ public final class StreamFrames {
 
     /** Adds what stands before so many bytes of a stream; a terminal has one stream and no frames. */
     public static void header(ByteArrayOutputStream out, int stream, boolean terminal, int length) {
-        if (!terminal) {
-            out.writeBytes(ByteBuffer.allocate(HEADER_BYTES)
-                    .put((byte) stream)
-                    .putInt(4, length)
-                    .array());
-        }
+        out.writeBytes(header(stream, terminal, length));
+    }
+
+    private static byte[] header(int stream, boolean terminal, int length) {
+        return terminal
+                ? new byte[0]
+                : ByteBuffer.allocate(HEADER_BYTES)
+                        .put((byte) stream)
+                        .putInt(4, length)
+                        .array();
     }
 
     public static byte[] framed(int stream, boolean terminal, byte[] payload, int length) {
@@ -83,7 +87,7 @@ public final class StreamFrames {
         public void bytes(OutputStreamKind stream, byte[] bytes, int length) throws IOException, InterruptedException {
             if (stream == OutputStreamKind.STDOUT ? stdout : stderr) {
                 try {
-                    out.write(framed(stream.number(), terminal, bytes, length));
+                    out.write(header(stream.number(), terminal, length), bytes, length);
                 } catch (IOException e) {
                     over.complete(null);
                     throw e;

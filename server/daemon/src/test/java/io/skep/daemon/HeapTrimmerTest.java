@@ -9,16 +9,34 @@ class HeapTrimmerTest {
     private long megabytes = 16;
     private Duration work = Duration.ofSeconds(2);
     private int collections;
-    private final HeapTrimmer heap = new HeapTrimmer(() -> megabytes << 20, () -> work, () -> {
-        collections++;
-        megabytes = 40;
-    });
+    private int releases;
+    private final HeapTrimmer heap = new HeapTrimmer(
+            () -> megabytes << 20,
+            () -> work,
+            () -> {
+                collections++;
+                megabytes = 40;
+            },
+            () -> releases++);
 
     private void pass(int periods, int workMillis) {
         for (int i = 0; i < periods; i++) {
             work = work.plusMillis(workMillis);
             heap.trimIfIdle();
         }
+    }
+
+    @Test
+    void releasesFilesOnceAfterTheStartAndAfterEachCollection() {
+        pass(3, 5000);
+        assertThat(releases).isZero();
+        pass(5, 50);
+        assertThat(releases).isOne();
+        assertThat(collections).isZero();
+
+        megabytes = 200;
+        pass(5, 50);
+        assertThat(releases).isEqualTo(2);
     }
 
     @Test

@@ -1,0 +1,48 @@
+package io.skep.linux;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The files that are mapped into this process: the JVM, its libraries and the AOT cache. */
+public final class MappedFiles {
+    private static final int MADV_DONTNEED = 4;
+    private static final int HEXADECIMAL = 16;
+
+    private MappedFiles() {}
+
+    /**
+     * Unmaps the pages of read-only files, most of which were needed only for the start. They stay in the page cache,
+     * and are mapped again on use; under memory pressure the kernel reclaims them before pages that are in use.
+     */
+    public static void releaseReadOnlyPages() throws IOException {
+        try (BufferedReader lines = Files.newBufferedReader(Path.of("/proc/self/smaps"), StandardCharsets.ISO_8859_1)) {
+            String mapping = "";
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (!Character.isUpperCase(line.charAt(0))) {
+                    mapping = line;
+                } else if (line.startsWith("Anonymous:") && line.endsWith(" 0 kB") && isReadOnlyProgram(mapping)) {
+                    // Relocated pages count as anonymous. They differ from the file, and must not be dropped.
+                    release(mapping);
+                }
+            }
+        }
+    }
+
+    /** Only files that stay mapped for good: the addresses of another may be reused by the time of the call. */
+    private static boolean isReadOnlyProgram(String mapping) {
+        return mapping.startsWith(" r-", mapping.indexOf(' '))
+                && (mapping.endsWith(".aot") || mapping.endsWith("/libjvm.so") || mapping.endsWith("/lib/modules"));
+    }
+
+    private static void release(String mapping) throws LinuxException {
+        int dash = mapping.indexOf('-');
+        long start = Long.parseUnsignedLong(mapping, 0, dash, HEXADECIMAL);
+        long end = Long.parseUnsignedLong(mapping, dash + 1, mapping.indexOf(' '), HEXADECIMAL);
+        try (NativeCall call = new NativeCall()) {
+            call.check(call.call(NativeCall.function("madvise"), start, end - start, MADV_DONTNEED), "madvise");
+        }
+    }
+}

@@ -19,6 +19,10 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>linux</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>wire</artifactId>
     </dependency>
     <dependency>

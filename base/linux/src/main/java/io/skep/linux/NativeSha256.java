@@ -1,11 +1,8 @@
 package io.skep.linux;
 
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.security.MessageDigest;
-import java.util.NoSuchElementException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +15,10 @@ public final class NativeSha256 extends MessageDigest {
     private static final int STATE_BYTES = 128;
 
     private static final int DIGEST_BYTES = 32;
-    private static final Optional<Functions> LIBRARY = load("libcrypto.so.3").or(() -> load("libcrypto.so.1.1"));
+    private static final Optional<Functions> LIBRARY = Libcrypto.load(library -> new Functions(
+            library.findOrThrow("SHA256_Init"),
+            library.findOrThrow("SHA256_Update"),
+            library.findOrThrow("SHA256_Final")));
 
     private record Functions(MemorySegment begin, MemorySegment update, MemorySegment end) {}
 
@@ -33,19 +33,6 @@ public final class NativeSha256 extends MessageDigest {
     /** Returns a digest, which is best given large pieces; none where the library is not installed. */
     public static Optional<MessageDigest> find() {
         return LIBRARY.map(NativeSha256::new);
-    }
-
-    @SuppressWarnings("restricted") // the launcher allows it
-    private static Optional<Functions> load(String name) {
-        try {
-            SymbolLookup library = SymbolLookup.libraryLookup(name, Arena.global());
-            return Optional.of(new Functions(
-                    library.findOrThrow("SHA256_Init"),
-                    library.findOrThrow("SHA256_Update"),
-                    library.findOrThrow("SHA256_Final")));
-        } catch (IllegalArgumentException | NoSuchElementException e) {
-            return Optional.empty();
-        }
     }
 
     private MemorySegment state(NativeCall call) {

@@ -1,6 +1,7 @@
 package io.skep.raft;
 
 import com.google.protobuf.ByteString;
+import io.skep.linux.AesGcm;
 import io.skep.raft.KeyRing.DataKey;
 import io.skep.raft.RaftDisk.DiskFile;
 import io.skep.raft.RaftStorageException.Reason;
@@ -13,10 +14,7 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
-import javax.crypto.AEADBadTagException;
-import javax.crypto.Cipher;
 import javax.crypto.Mac;
-import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
@@ -47,8 +45,8 @@ final class EncryptedFrameFile implements Closeable {
     private static final short FRAME_MAGIC = (short) 0xa5e9;
     private static final int SALT_BYTES = 16;
     private static final int CHECK_BYTES = 8;
-    private static final int NONCE_BYTES = 12;
-    private static final int TAG_BYTES = 16;
+    private static final int NONCE_BYTES = AesGcm.NONCE_BYTES;
+    private static final int TAG_BYTES = AesGcm.TAG_BYTES;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /** The file type. Its number is part of the format. */
@@ -83,7 +81,7 @@ final class EncryptedFrameFile implements Closeable {
     private final String keyId;
     private final SecretKeySpec key;
     private final int headerBytes;
-    private final Cipher cipher;
+    private final AesGcm cipher = new AesGcm();
     private long size;
     private long synced;
 
@@ -95,11 +93,6 @@ final class EncryptedFrameFile implements Closeable {
         this.key = key;
         this.headerBytes = headerBytes;
         this.size = size;
-        try {
-            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime does not support AES/GCM", e);
-        }
     }
 
     /** Makes a file with a header and nothing else, not yet on stable storage. */
@@ -232,13 +225,8 @@ final class EncryptedFrameFile implements Closeable {
                 .putLong(synced);
         frame.putInt(checksum(frame.array(), 0, FRAME_HEADER_BYTES - 4, size));
         frame.put(nonce);
-        try {
-            start(Cipher.ENCRYPT_MODE, nonce, frame.array(), 0, size);
-            int count = cipher.doFinal(payload, 0, payload.length, frame.array(), frame.position());
-            frame.position(frame.position() + count);
-        } catch (GeneralSecurityException e) {
-            throw new IOException("failed to encrypt a frame of " + where, e);
-        }
+        cipher.encrypt(key, nonce, associatedData(frame.array(), 0, size), payload, frame.array(), frame.position());
+        frame.position(frame.position() + payload.length + TAG_BYTES);
         frame.putInt(checksum(frame.array(), FRAME_HEADER_BYTES, sealedBytes, 0));
         frame.flip();
         int length = frame.remaining();
@@ -290,15 +278,17 @@ final class EncryptedFrameFile implements Closeable {
         int sealedBytes = frame.getInt(position + 4);
         int from = position + FRAME_HEADER_BYTES;
         byte[] nonce = Arrays.copyOfRange(bytes, from, from + NONCE_BYTES);
-        try {
-            start(Cipher.DECRYPT_MODE, nonce, bytes, position, offset);
-            byte[] payload = cipher.doFinal(bytes, from + NONCE_BYTES, sealedBytes - NONCE_BYTES);
-            return new Frame(offset, offset + FRAME_HEADER_BYTES + sealedBytes + 4, type, ByteString.copyFrom(payload));
-        } catch (AEADBadTagException e) {
+        byte[] payload = cipher.decrypt(
+                key,
+                nonce,
+                associatedData(bytes, position, offset),
+                bytes,
+                from + NONCE_BYTES,
+                sealedBytes - NONCE_BYTES);
+        if (payload == null) {
             throw new BadFrameException("record authentication failed: it was modified without the key");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("failed to decrypt " + where, e);
         }
+        return new Frame(offset, offset + FRAME_HEADER_BYTES + sealedBytes + 4, type, ByteString.copyFrom(payload));
     }
 
     /** Returns whether a whole frame begins there that was written when more than {@code offset} bytes were synced. */
@@ -336,11 +326,11 @@ final class EncryptedFrameFile implements Closeable {
         file.close();
     }
 
-    private void start(int mode, byte[] nonce, byte[] header, int position, long offset)
-            throws GeneralSecurityException {
-        cipher.init(mode, key, new GCMParameterSpec(TAG_BYTES * 8, nonce));
-        cipher.updateAAD(header, position, FRAME_HEADER_BYTES - 4);
-        cipher.updateAAD(ByteBuffer.allocate(8).putLong(0, offset));
+    private static byte[] associatedData(byte[] header, int position, long offset) {
+        return ByteBuffer.allocate(FRAME_HEADER_BYTES - 4 + Long.BYTES)
+                .put(header, position, FRAME_HEADER_BYTES - 4)
+                .putLong(offset)
+                .array();
     }
 
     private static int headerBytes(int idLength) {

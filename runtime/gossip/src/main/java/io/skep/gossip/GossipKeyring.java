@@ -1,16 +1,12 @@
 package io.skep.gossip;
 
+import io.skep.linux.AesGcm;
 import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.random.RandomGenerator;
-import javax.crypto.AEADBadTagException;
-import javax.crypto.Cipher;
-import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts and decrypts gossip messages with AES-GCM. All keys decrypt, and the middle one encrypts. Nodes that are one
@@ -26,8 +22,7 @@ final class GossipKeyring {
     static final int HEAD_BYTES = 5;
 
     private static final byte ENCRYPTED = 10;
-    private static final int NONCE_BYTES = 12;
-    private static final int TAG_BITS = 128;
+    private static final int NONCE_BYTES = AesGcm.NONCE_BYTES;
     private static final byte VERSION_PADDED = 0;
     private static final byte VERSION = 1;
     private static final byte[] NO_HEAD = {};
@@ -36,7 +31,7 @@ final class GossipKeyring {
     private final List<SecretKeySpec> keys = new ArrayList<>();
 
     private final RandomGenerator random;
-    private final Cipher cipher;
+    private final AesGcm cipher = new AesGcm();
 
     /** @param random makes nonces, so it has to be a secure one */
     GossipKeyring(List<Gossip.Key> keys, RandomGenerator random) {
@@ -48,11 +43,6 @@ final class GossipKeyring {
                 .forEach(key -> this.keys.add(new SecretKeySpec(key.secret().toByteArray(), "AES")));
         this.keys.addFirst(this.keys.remove(keys.size() / 2));
         this.random = random;
-        try {
-            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime does not support AES-GCM", e);
-        }
     }
 
     byte[] encryptDatagram(byte[] plain) {
@@ -97,14 +87,8 @@ final class GossipKeyring {
         System.arraycopy(head, 0, encrypted, 0, head.length);
         encrypted[head.length] = VERSION;
         System.arraycopy(nonce, 0, encrypted, head.length + 1, NONCE_BYTES);
-        try {
-            cipher.init(Cipher.ENCRYPT_MODE, keys.getFirst(), new GCMParameterSpec(TAG_BITS, nonce));
-            cipher.updateAAD(head);
-            cipher.doFinal(plain, 0, plain.length, encrypted, head.length + 1 + NONCE_BYTES);
-            return encrypted;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("failed to encrypt a gossip message", e);
-        }
+        cipher.encrypt(keys.getFirst(), nonce, head, plain, encrypted, head.length + 1 + NONCE_BYTES);
+        return encrypted;
     }
 
     private ByteBuffer decrypt(ByteBuffer encrypted, byte[] head) {
@@ -117,28 +101,16 @@ final class GossipKeyring {
         }
         byte[] nonce = new byte[NONCE_BYTES];
         encrypted.get(nonce);
+        byte[] ciphertext = new byte[encrypted.remaining()];
+        encrypted.get(ciphertext);
         byte[] plain = null;
         for (int i = 0; plain == null && i < keys.size(); i++) {
-            plain = decrypt(keys.get(i), nonce, head, encrypted);
+            plain = cipher.decrypt(keys.get(i), nonce, head, ciphertext, 0, ciphertext.length);
         }
         if (plain == null) {
             throw new MalformedMessageException("no gossip key of this cluster can decrypt the message");
         }
         return ByteBuffer.wrap(plain, 0, plain.length - (version == VERSION_PADDED ? padding(plain) : 0));
-    }
-
-    private byte @Nullable [] decrypt(SecretKeySpec key, byte[] nonce, byte[] head, ByteBuffer encrypted) {
-        try {
-            cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, nonce));
-            cipher.updateAAD(head);
-            ByteBuffer plain = ByteBuffer.allocate(cipher.getOutputSize(encrypted.remaining()));
-            cipher.doFinal(encrypted.duplicate(), plain);
-            return plain.array();
-        } catch (AEADBadTagException e) {
-            return null;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("failed to decrypt a gossip message", e);
-        }
     }
 
     private static int padding(byte[] plain) {

@@ -1,0 +1,59 @@
+package io.skep.linux;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.security.GeneralSecurityException;
+import java.util.Arrays;
+import java.util.Random;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+
+final class AesGcmTest {
+    private static final int OFFSET = 3;
+
+    private final Random random = new Random(1);
+    private final AesGcm cipher = new AesGcm();
+
+    private byte[] bytes(int length) {
+        byte[] bytes = new byte[length];
+        random.nextBytes(bytes);
+        return bytes;
+    }
+
+    @Test
+    void agreesWithTheJdkAndRejectsAnyChange() throws GeneralSecurityException {
+        assertThat(NativeAesGcm.LIBRARY)
+                .as("libcrypto, which openssl depends on")
+                .isPresent();
+        for (int keyBytes : new int[] {16, 24, 32}) {
+            for (int length : new int[] {0, 1, AesGcm.NATIVE_BYTES_MIN - 1, AesGcm.NATIVE_BYTES_MIN, 65_536, 200_001}) {
+                check(new SecretKeySpec(bytes(keyBytes), "AES"), bytes(length % 2 * 24), bytes(length));
+            }
+        }
+    }
+
+    private void check(SecretKeySpec key, byte[] associated, byte[] plain) throws GeneralSecurityException {
+        byte[] nonce = bytes(AesGcm.NONCE_BYTES);
+        Cipher jdk = Cipher.getInstance("AES/GCM/NoPadding");
+        jdk.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, nonce));
+        jdk.updateAAD(associated);
+        int length = plain.length + AesGcm.TAG_BYTES;
+        byte[] encrypted = new byte[OFFSET + length];
+
+        cipher.encrypt(key, nonce, associated, plain, encrypted, OFFSET);
+
+        assertThat(Arrays.copyOfRange(encrypted, OFFSET, encrypted.length)).isEqualTo(jdk.doFinal(plain));
+        assertThat(cipher.decrypt(key, nonce, associated, encrypted, OFFSET, length))
+                .isEqualTo(plain);
+        assertThat(cipher.decrypt(key, nonce, bytes(5), encrypted, OFFSET, length))
+                .isNull();
+        for (int position : new int[] {OFFSET, encrypted.length - 1}) {
+            byte[] changed = encrypted.clone();
+            changed[position] ^= 1;
+            assertThat(cipher.decrypt(key, nonce, associated, changed, OFFSET, length))
+                    .isNull();
+        }
+    }
+}

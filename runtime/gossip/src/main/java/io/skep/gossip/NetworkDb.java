@@ -24,7 +24,6 @@ import io.skep.gossip.wire.TableEvent;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -105,7 +104,7 @@ final class NetworkDb implements Memberlist.Delegate {
         /** Whether somebody told all entries. Before, nothing is passed on: others know it. */
         private boolean synced;
 
-        private final Map<EntryKey, TableEntry> entries = new LinkedHashMap<>();
+        private final NetworkTable entries = new NetworkTable();
         private final BroadcastQueue news = new BroadcastQueue();
         private final TimerQueue.CoalescingTimer gossip = timers.new CoalescingTimer(() -> gossip(this));
         private long gossipedMillis;
@@ -384,7 +383,7 @@ final class NetworkDb implements Memberlist.Delegate {
         }
         Checksums.Builder checksums = Checksums.newBuilder().setNodeName(self);
         for (NetworkState network : Memberlist.pick(settled, CHECKSUMS_MAX, random)) {
-            checksums.putNetworks(network.id, TableEntry.checksum(network.entries));
+            checksums.putNetworks(network.id, network.entries.checksum());
         }
         return NetworkDbMessages.of(checksums.build());
     }
@@ -399,7 +398,7 @@ final class NetworkDb implements Memberlist.Delegate {
             if (network == null || !network.isSettled()) {
                 return;
             }
-            network.agreed = peer.isInNetwork(id) && checksum == TableEntry.checksum(network.entries);
+            network.agreed = peer.isInNetwork(id) && checksum == network.entries.checksum();
             if (!network.agreed && timers.now() >= network.repairingMillis) {
                 // A difference may last, as while nodes disagree on who is dead: at most 1,000 entries a second then.
                 network.repairingMillis = timers.now() + network.entries.size();
@@ -589,7 +588,7 @@ final class NetworkDb implements Memberlist.Delegate {
         if (wait > 0) {
             timers.schedule(wait, () -> {
                 NetworkState current = networks.get(network.id);
-                if (current != null && current.attached && !current.entries.containsKey(place)) {
+                if (current != null && current.attached && current.entries.get(place) == null) {
                     correct(current, place, null, event);
                 }
             });
@@ -714,7 +713,7 @@ final class NetworkDb implements Memberlist.Delegate {
         timers.schedule(REAP_MILLIS, this::reap);
         long now = timers.now();
         for (NetworkState network : networks.values()) {
-            network.entries.values().removeIf(held -> held.reapAtMillis() <= now);
+            network.entries.reap(now);
         }
         attachments.values().removeIf(attachment -> attachment.reapAtMillis() <= now);
         for (NetworkDbPeer peer : peers.values()) {
@@ -842,18 +841,11 @@ final class NetworkDb implements Memberlist.Delegate {
      * @param end hears of each
      */
     private void removeEntries(NetworkState network, @Nullable String owner, Consumer<Entry> end) {
-        Iterator<Map.Entry<EntryKey, TableEntry>> entries =
-                network.entries.entrySet().iterator();
-        while (entries.hasNext()) {
-            Map.Entry<EntryKey, TableEntry> entry = entries.next();
-            TableEntry held = entry.getValue();
-            if (owner == null || held.owner().equals(owner)) {
-                entries.remove();
-                if (!held.isTombstone() && !held.owner().equals(self)) {
-                    end.accept(entry(network.id, entry.getKey(), held));
-                }
+        network.entries.removeIf(held -> owner == null || held.owner().equals(owner), (key, held) -> {
+            if (!held.isTombstone() && !held.owner().equals(self)) {
+                end.accept(entry(network.id, key, held));
             }
-        }
+        });
     }
 
     private void announce(NodeEvent.Type type) {

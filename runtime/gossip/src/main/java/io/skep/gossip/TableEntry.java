@@ -1,7 +1,6 @@
 package io.skep.gossip;
 
 import com.google.protobuf.ByteString;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,25 +23,5 @@ record TableEntry(long time, String owner, ByteString value, long reapAtMillis) 
 
     static @Nullable TableEntry live(@Nullable TableEntry held) {
         return held == null || held.isTombstone() ? null : held;
-    }
-
-    /** Returns a number that is the same on all nodes that hold the same entries, in any order; deleted ones aside. */
-    static long checksum(Map<EntryKey, TableEntry> entries) {
-        long sum = 0;
-        for (Map.Entry<EntryKey, TableEntry> entry : entries.entrySet()) {
-            TableEntry held = entry.getValue();
-            if (!held.isTombstone()) {
-                sum += mix(mix(held.time)
-                        + ((long) entry.getKey().key.hashCode() << Integer.SIZE)
-                        + held.owner.hashCode());
-            }
-        }
-        return sum;
-    }
-
-    /** Spreads each bit over the whole number, so that differences do not make up for each other in a sum. */
-    private static long mix(long number) {
-        long product = number * 0x9e3779b97f4a7c15L;
-        return product ^ (product >>> Integer.SIZE);
     }
 }

@@ -68,7 +68,10 @@ public final class ControlLoop {
      * The approximate limit on one loop's changes per step. It bounds the duration of a step and the size of its log
      * entry: about fifteen loops, 200 bytes per task change.
      */
-    public static final int CHANGES_PER_LOOP_MAX = 1000;
+    public static final int CHANGES_PER_LOOP_MAX = 400;
+
+    /** The limit in a step with a user's command, whose response waits for the step's whole log entry. */
+    static final int CHANGES_BESIDE_COMMAND_MAX = 200;
 
     /** Rounds after which a step ends although loops still change things; the next one follows at once. */
     private static final int ROUNDS_MAX = 100;
@@ -203,7 +206,10 @@ public final class ControlLoop {
         for (Command command : commands) {
             outcomes.add(run(transaction, now, command));
         }
-        return new Step(outcomes, runUntilStable(transaction, now) ? earliestWake() : now);
+        int changesMax = commands.stream().anyMatch(ControlLoop::needsDeduplication)
+                ? CHANGES_BESIDE_COMMAND_MAX
+                : CHANGES_PER_LOOP_MAX;
+        return new Step(outcomes, runUntilStable(transaction, now, changesMax) ? earliestWake() : now);
     }
 
     private Outcome run(Transaction transaction, Instant now, Command command) {
@@ -251,10 +257,10 @@ public final class ControlLoop {
     }
 
     /** Gives the loops turns until there is nothing left to do; returns false when it had to stop before. */
-    private boolean runUntilStable(Transaction transaction, Instant now) {
+    private boolean runUntilStable(Transaction transaction, Instant now, int changesMax) {
         int delivered = 0;
         int[] left = new int[loops.size()];
-        Arrays.fill(left, CHANGES_PER_LOOP_MAX);
+        Arrays.fill(left, changesMax);
         boolean cut = false;
         for (int round = 0; round < ROUNDS_MAX; round++) {
             int before = transaction.events().size();

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * collecting the old generation, and shrinks it only after a full collection, so one large image would permanently cost
  * a small host an eighth of its memory.
  *
- * <p>It also releases the pages of the program's files, in the first idle period and after each collection.
+ * <p>It also releases the pages of the program's files, in the first idle period after some work.
  *
  * <p>A full collection pauses all threads, so it runs only after a nearly idle period. Not thread-safe.
  */
@@ -22,13 +22,14 @@ final class HeapTrimmer {
     static final Duration PERIOD = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(HeapTrimmer.class);
     private static final Duration WORK_MAX = PERIOD.dividedBy(10);
+    private static final Duration WORK_PER_RELEASE = Duration.ofMillis(500);
     private static final long GROWTH_BYTES_MIN = 12 << 20;
 
     private final LongSupplier heapBytes;
     private final Supplier<Duration> processorTime;
     private final Runnable collect;
     private final Runnable releaseFiles;
-    private boolean filesReleased;
+    private Duration workAtRelease = Duration.ZERO;
     private long settledBytes;
     private @Nullable Duration workBefore;
 
@@ -58,18 +59,16 @@ final class HeapTrimmer {
 
     /** To be called once in each {@link #PERIOD}. */
     void trimIfIdle() {
-        boolean grown = heapBytes.getAsLong() >= settledBytes + GROWTH_BYTES_MIN;
-        if (!grown && filesReleased) {
-            return;
-        }
         Duration work = processorTime.get();
         if (workBefore != null && work.minus(workBefore).compareTo(WORK_MAX) <= 0) {
-            if (grown) {
+            if (heapBytes.getAsLong() >= settledBytes + GROWTH_BYTES_MIN) {
                 collect.run();
                 settledBytes = heapBytes.getAsLong();
             }
-            releaseFiles.run();
-            filesReleased = true;
+            if (work.minus(workAtRelease).compareTo(WORK_PER_RELEASE) >= 0) {
+                releaseFiles.run();
+                workAtRelease = work;
+            }
         }
         workBefore = work;
     }

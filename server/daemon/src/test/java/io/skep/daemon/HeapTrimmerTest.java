@@ -27,14 +27,14 @@ class HeapTrimmerTest {
     }
 
     @Test
-    void releasesFilesOnceAfterTheStartAndAfterEachCollection() {
+    void releasesFilesOnceAfterEachBurstOfWork() {
         pass(3, 5000);
         assertThat(releases).isZero();
         pass(5, 50);
         assertThat(releases).isOne();
         assertThat(collections).isZero();
 
-        megabytes = 200;
+        pass(1, 2000);
         pass(5, 50);
         assertThat(releases).isEqualTo(2);
     }

@@ -70,7 +70,7 @@ public final class NodeLiveness implements Loop {
     /** A restart includes the stop, the recovery of the containers and the new session, beside the running tasks. */
     private static final int STARTS_PER_RESTART = 10;
 
-    private static final Duration RESTART_GRACE_MAX = Duration.ofMinutes(1);
+    private static final Duration RESTART_GRACE_MAX = Duration.ofSeconds(45);
     private static final String DOWN_MESSAGE = "heartbeat failure";
     private static final String UNKNOWN_MESSAGE = "no manager has a session with the node";
 

@@ -4,6 +4,7 @@ import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxSockets;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,9 +22,11 @@ public final class Conntrack {
     private static final int NEW = 1 << 8;
     private static final int GET = 1 << 8 | 1;
     private static final int DELETE = 1 << 8 | 2;
+    private static final int GET_STATISTICS = 1 << 8 | 5;
     private static final int NETFILTER_HEADER_BYTES = 4;
 
     // Attributes and status bits of linux/netfilter/nfnetlink_conntrack.h and nf_conntrack_common.h.
+    private static final int ENTRY_COUNT = 1;
     private static final int ORIGINAL = 1;
     private static final int REPLY = 2;
     private static final int STATUS = 3;
@@ -81,6 +84,10 @@ public final class Conntrack {
 
     /** Deletes the selected entries of an address family, through a netfilter socket. */
     public static void delete(Netlink netlink, int family, Predicate<Flow> selected) throws IOException {
+        // A dump visits every bucket of a table that all namespaces share, however few entries this one has.
+        if (isEmpty(netlink)) {
+            return;
+        }
         List<NetlinkMessage> deletions = new ArrayList<>();
         NetlinkMessage dump = new NetlinkMessage(GET, Netlink.REQUEST | Netlink.DUMP).netfilter(family, 0);
         // The table may be large, so only the selected entries are kept.
@@ -101,6 +108,20 @@ public final class Conntrack {
                 }
             }
         }
+    }
+
+    private static boolean isEmpty(Netlink netlink) throws IOException {
+        // The response is flagged as one of several, so only the acknowledgement ends it.
+        NetlinkMessage request =
+                new NetlinkMessage(GET_STATISTICS, Netlink.REQUEST | Netlink.ACKNOWLEDGE).netfilter(ANY_FAMILY, 0);
+        for (ByteBuffer response : netlink.request(request, GET_STATISTICS)) {
+            List<Netlink.Attribute> statistics =
+                    Netlink.attributes(response.position(response.position() + NETFILTER_HEADER_BYTES));
+            if (find(statistics, ENTRY_COUNT).isPresent()) {
+                return number(statistics, ENTRY_COUNT) == 0;
+            }
+        }
+        return false;
     }
 
     private static Flow flow(int family, List<Netlink.Attribute> entry) {

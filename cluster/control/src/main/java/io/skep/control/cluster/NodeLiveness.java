@@ -5,6 +5,7 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.FeatureLevel;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * keeps its tasks but gets no new ones.
  *
  * <p>A slow host needs longer to restart its daemon than a manager waits. If the host is still up, the node is unknown
- * for a time that grows with the duration of its last start, and only then down.
+ * for a time that grows with the duration of its last start and with its tasks, and only then down.
  *
  * <p>After a node switches managers, both may list it for a while. It is lost only when all of them have lost it.
  *
@@ -66,6 +67,9 @@ public final class NodeLiveness implements Loop {
 
     /** A daemon that starts within this time is back from a restart before its node is reported lost. */
     private static final Duration FAST_START = Duration.ofMillis(1500);
+
+    /** The last start may have been without containers, whose recovery competes with the rest of a start. */
+    private static final Duration START_PER_TASK = Duration.ofMillis(10);
 
     /** A restart includes the stop, the recovery of the containers and the new session, beside the running tasks. */
     private static final int STARTS_PER_RESTART = 10;
@@ -175,7 +179,7 @@ public final class NodeLiveness implements Loop {
             known.remove(UNKNOWN_MANAGER);
             if (known.isEmpty()) {
                 Duration grace = report.getExitedNodeIdsList().contains(id)
-                        ? restartGrace(transaction.state().nodes().get(id))
+                        ? restartGrace(transaction.state(), id)
                         : Duration.ZERO;
                 if (grace.isPositive()) {
                     recordLease(id, RESTART, new Lease(now, now.plus(grace)));
@@ -187,9 +191,16 @@ public final class NodeLiveness implements Loop {
         return CommandResults.empty();
     }
 
-    private static Duration restartGrace(@Nullable Node node) {
-        Duration start =
-                Duration.ofMillis(node == null ? 0 : node.getDescription().getStartMillis());
+    private static Duration restartGrace(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        if (node == null || node.getDescription().getStartMillis() == 0) {
+            return Duration.ZERO;
+        }
+        long tasks =
+                state.tasksOfNode(nodeId).stream().filter(TaskStates::isServing).count();
+        Duration start = START_PER_TASK
+                .multipliedBy(tasks)
+                .plusMillis(node.getDescription().getStartMillis());
         Duration grace = start.minus(FAST_START).multipliedBy(STARTS_PER_RESTART);
         return grace.compareTo(RESTART_GRACE_MAX) < 0 ? grace : RESTART_GRACE_MAX;
     }

@@ -137,6 +137,27 @@ class NodeLivenessTest {
     }
 
     @Test
+    void aFastHostWithManyTasksGetsTimeToRestartItsDaemon() {
+        registerWithStartTime("w1", 700);
+        var service = service("web", 200).build();
+        leader.change(transaction -> {
+            transaction.put(Kind.SERVICE, service);
+            for (int slot = 1; slot <= 200; slot++) {
+                transaction.put(
+                        Kind.TASK,
+                        task("task" + slot, service, slot)
+                                .setNodeId("w1")
+                                .setStatus(status(TaskState.RUNNING, world.now()))
+                                .build());
+            }
+        });
+
+        reportExited("w1");
+
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.UNKNOWN);
+    }
+
+    @Test
     void aSlowHostThatIsUnreachableIsDownAtOnceEvenRightAfterARestart() {
         registerWithStartTime("w1", 3500);
         reportExited("w1");

@@ -173,6 +173,29 @@ class ControlLoopTest {
         assertThat(two.events()).hasSize(2);
     }
 
+    @Test
+    void stepWithACommandLeavesMostBulkWorkToTheNext() {
+        Recorder busy = new Recorder() {
+            private int made;
+
+            @Override
+            public void act(Transaction transaction, Instant now) {
+                while (!transaction.isFull()) {
+                    putSecret(transaction, "t" + made++);
+                }
+            }
+        };
+        ControlLoop loop = new ControlLoop(this::makeSecret, List.of(busy));
+        Command.Builder command = Command.newBuilder();
+        command.getCreateSecretBuilder();
+        Transaction transaction = new Transaction(ClusterState.empty(), NOW);
+
+        assertThat(loop.step(transaction, NOW, List.of(command.build())).nextWake())
+                .isEqualTo(NOW);
+
+        assertThat(transaction.events()).hasSize(1 + ControlLoop.CHANGES_BESIDE_COMMAND_MAX);
+    }
+
     private CommandResult makeSecret(Transaction transaction, Instant now, Command command) {
         handled++;
         return CommandResult.newBuilder()

@@ -243,7 +243,7 @@ final class ImagesTest {
         assertThat(layers.get(1).resolve("bin/second")).hasSize(LARGE_BYTES);
         assertThat(layers.get(2).resolve("bin/first")).hasSize(LARGE_BYTES);
         store.lease("end").releaseAll("end", true);
-        try (Stream<Path> snapshots = Files.list(layers.getFirst().getParent().getParent())) {
+        try (Stream<Path> snapshots = Files.list(layers.getFirst().resolve("../.."))) {
             assertThat(snapshots).as("the layers and the view").hasSize(4);
         }
     }

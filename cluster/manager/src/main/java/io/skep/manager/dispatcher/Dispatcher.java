@@ -92,7 +92,7 @@ public final class Dispatcher implements AutoCloseable {
     /** Is told of a node whose session has expired. */
     @FunctionalInterface
     public interface LossListener {
-        /** @param exited whether the node's host closed the connection, and so was still up */
+        /** Takes the node, and whether its host closed the connection and so was still up. */
         void onLost(String nodeId, boolean exited);
     }
 

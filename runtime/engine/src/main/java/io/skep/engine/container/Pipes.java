@@ -62,9 +62,13 @@ public final class Pipes implements AutoCloseable {
         void end();
     }
 
-    private record ReadBuffer(MemorySegment memory, byte[] bytes) {
+    private static final class ReadBuffer {
+        final MemorySegment memory;
+        final byte[] bytes;
+
         ReadBuffer(Arena arena, int size) {
-            this(arena.allocate(size), new byte[size]);
+            memory = arena.allocate(size);
+            bytes = new byte[size];
         }
     }
 
@@ -232,7 +236,7 @@ public final class Pipes implements AutoCloseable {
                 ReadBuffer buffer = large == null ? new ReadBuffer(arena, CHUNK_BYTES) : large;
                 busy = false;
                 while (!closed) {
-                    int length = LinuxPipes.read(fd, buffer.memory());
+                    int length = LinuxPipes.read(fd, buffer.memory);
                     if (length == 0) {
                         finish();
                         return;
@@ -241,8 +245,8 @@ public final class Pipes implements AutoCloseable {
                         watch(LinuxPipes.EPOLLIN);
                         return;
                     }
-                    MemorySegment.copy(buffer.memory(), ValueLayout.JAVA_BYTE, 0, buffer.bytes(), 0, length);
-                    sink.accept(buffer.bytes(), length);
+                    MemorySegment.copy(buffer.memory, ValueLayout.JAVA_BYTE, 0, buffer.bytes, 0, length);
+                    sink.accept(buffer.bytes, length);
                     busy |= length >= CHUNK_BYTES;
                     if (busy && large == null) {
                         large = takeLargeBuffer(arena);
@@ -257,7 +261,7 @@ public final class Pipes implements AutoCloseable {
                 finish();
             } finally {
                 // One from the arena has just been freed.
-                if (large != null && large.memory().scope().isAlive()) {
+                if (large != null && large.memory.scope().isAlive()) {
                     spare.set(large);
                 }
                 lock.unlock();

@@ -30,6 +30,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 final class ResticTest {
     private static final String PASSWORD = "the repository's password";
+    /** bin/test only downloads sshd, because installing it would give access to this machine. */
+    private static final String START_SSHD = """
+            for package in "$0"/*.deb; do dpkg-deb --extract "$package" sshd; done
+            { cat /etc/passwd; echo sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin; } >passwd
+            mount --bind passwd /etc/passwd
+            mount -t tmpfs tmpfs /run
+            mkdir -m 755 /run/sshd
+            export LD_LIBRARY_PATH="$(echo "$PWD"/sshd/usr/lib/*-linux-gnu)"
+            exec "$PWD/sshd/usr/sbin/sshd" -De -f "$1"
+            """;
+
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @TempDir
@@ -75,8 +86,10 @@ final class ResticTest {
                 PidFile none
                 Subsystem sftp internal-sftp
                 """.formatted(port, root, root));
-        Files.createDirectories(Path.of("/run/sshd"));
-        Process server = new ProcessBuilder("/usr/sbin/sshd", "-De", "-f", config.toString())
+        Path packages = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("sshd");
+        Process server = new ProcessBuilder(
+                        "unshare", "--mount", "sh", "-ec", START_SSHD, packages.toString(), config.toString())
+                .directory(root.toFile())
                 .redirectErrorStream(true)
                 .start();
         try {

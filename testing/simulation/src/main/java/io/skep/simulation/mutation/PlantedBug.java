@@ -317,8 +317,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "an idle leader keeps running steps",
                     "no livelock",
                     "control/ControlLoop",
-                    "runUntilStable(transaction, now) ? earliestWake() : now",
-                    "runUntilStable(transaction, now) ? now : now"));
+                    "runUntilStable(transaction, now, changesMax) ? earliestWake() : now",
+                    "runUntilStable(transaction, now, changesMax) ? now : now"));
 
     /**
      * Returns the source file with the bug applied.

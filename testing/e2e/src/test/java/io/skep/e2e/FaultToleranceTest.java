@@ -120,7 +120,7 @@ class FaultToleranceTest {
                 () -> swarm.node(other, leader).equals("Down Drain Unreachable"),
                 () -> swarm.nodes(other).toString());
         // The next leader found that out, and did not wait for reports that stay away.
-        assertThat(managerLogs()).contains("manager is unreachable, reporting its node as down node.id=" + id);
+        assertThat(managerLogs()).contains("manager is unreachable, reporting its node as lost node.id=" + id);
         assertThat(swarm.leader(other)).isNotSameAs(leader);
         assertThat(leader.docker("service", "create", "--detach", "--name", "lost", "bb:1")
                         .expectFailure())

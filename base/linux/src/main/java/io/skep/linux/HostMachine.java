@@ -54,15 +54,21 @@ public final class HostMachine {
         }
     }
 
+    /** Returns the time since the boot, including suspend. */
+    public static Duration uptime() throws IOException {
+        String hundredths =
+                Files.readString(Path.of("/proc/uptime")).split(" ", -1)[0].replace(".", "");
+        return Duration.ofMillis(10 * Long.parseLong(hundredths));
+    }
+
     /** Returns the time since this process started, whatever the system clock did since; zero if it is unknown. */
     public static Duration processAge() {
         try {
             String status = Files.readString(Path.of("/proc/self/stat"));
-            // Both times are in hundredths of a second since the boot.
+            // In hundredths of a second since the boot.
             String started = status.substring(status.lastIndexOf(')')).split(" ", -1)[START_TIME_FIELD];
-            String now =
-                    Files.readString(Path.of("/proc/uptime")).split(" ", -1)[0].replace(".", "");
-            return Duration.ofMillis(10 * Math.max(0, Long.parseLong(now) - Long.parseLong(started)));
+            Duration age = uptime().minusMillis(10 * Long.parseLong(started));
+            return age.isNegative() ? Duration.ZERO : age;
         } catch (IOException e) {
             return Duration.ZERO;
         }

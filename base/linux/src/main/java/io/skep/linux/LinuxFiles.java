@@ -46,6 +46,7 @@ public final class LinuxFiles {
     private static final MemorySegment MKNOD = NativeCall.function("mknod");
     private static final MemorySegment LGETXATTR = NativeCall.function("lgetxattr");
     private static final MemorySegment FGETXATTR = NativeCall.function("fgetxattr");
+    static final MemorySegment LLISTXATTR = NativeCall.function("llistxattr");
     private static final MemorySegment LSETXATTR = NativeCall.function("lsetxattr");
     private static final MemorySegment FSETXATTR = NativeCall.function("fsetxattr");
     private static final MemorySegment UTIMENSAT = NativeCall.function("utimensat");
@@ -180,7 +181,7 @@ public final class LinuxFiles {
     /** Returns whether a file has any extended attribute; links are not followed. */
     public static boolean hasExtendedAttributes(Path path) {
         try (NativeCall call = new NativeCall()) {
-            return call.call(NativeCall.function("llistxattr"), call.pointer(path), 0, 0) > 0;
+            return call.call(LLISTXATTR, call.pointer(path), 0, 0) > 0;
         }
     }
 

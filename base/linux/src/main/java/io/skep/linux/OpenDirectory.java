@@ -45,7 +45,6 @@ public final class OpenDirectory implements Closeable {
     private static final MemorySegment FCHMODAT = NativeCall.function("fchmodat");
     private static final MemorySegment UTIMENSAT = NativeCall.function("utimensat");
     private static final MemorySegment FSYNC = NativeCall.function("fsync");
-    private static final MemorySegment LLISTXATTR = NativeCall.function("llistxattr");
     private static final MemorySegment LGETXATTR = NativeCall.function("lgetxattr");
     private static final MemorySegment LSETXATTR = NativeCall.function("lsetxattr");
     private static final MemorySegment LREMOVEXATTR = NativeCall.function("lremovexattr");
@@ -213,12 +212,13 @@ public final class OpenDirectory implements Closeable {
     public List<String> attributeNames(String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             long path = call.pointer(prefix + name);
-            int length = call.call(LLISTXATTR, path, 0, 0);
+            int length = call.call(LinuxFiles.LLISTXATTR, path, 0, 0);
             if (length == 0 || (length < 0 && call.error() == LinuxException.EOPNOTSUPP)) {
                 return List.of();
             }
             MemorySegment buffer = call.allocate(XATTR_BYTES_MAX);
-            length = call.check(call.call(LLISTXATTR, path, buffer.address(), XATTR_BYTES_MAX), "list xattrs");
+            length = call.check(
+                    call.call(LinuxFiles.LLISTXATTR, path, buffer.address(), XATTR_BYTES_MAX), "list xattrs");
             byte[] list = buffer.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE);
             List<String> names = new ArrayList<>();
             int at = 0;

@@ -206,9 +206,8 @@ public final class ControlLoop {
         for (Command command : commands) {
             outcomes.add(run(transaction, now, command));
         }
-        int changesMax = commands.stream().anyMatch(ControlLoop::needsDeduplication)
-                ? CHANGES_BESIDE_COMMAND_MAX
-                : CHANGES_PER_LOOP_MAX;
+        int changesMax =
+                commands.stream().anyMatch(ControlLoop::isFromUser) ? CHANGES_BESIDE_COMMAND_MAX : CHANGES_PER_LOOP_MAX;
         return new Step(outcomes, runUntilStable(transaction, now, changesMax) ? earliestWake() : now);
     }
 
@@ -244,6 +243,10 @@ public final class ControlLoop {
 
     /** Returns whether a second run of the same command would do harm; reports just say again what is so. */
     private static boolean needsDeduplication(Command command) {
+        return isFromUser(command) && !command.getRotateData().getDryRun();
+    }
+
+    private static boolean isFromUser(Command command) {
         return switch (command.getKindCase()) {
             case REGISTER_NODE,
                     REPORT_SESSIONS,
@@ -251,7 +254,6 @@ public final class ControlLoop {
                     REPORT_VOLUME,
                     COMPLETE_CERTIFICATE,
                     KIND_NOT_SET -> false;
-            case ROTATE_DATA -> !command.getRotateData().getDryRun();
             default -> true;
         };
     }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Condition;
@@ -80,8 +81,9 @@ public final class Pipes implements AutoCloseable {
     private final Thread thread;
 
     /** Allocating and clearing a full-size buffer for each wake-up would cost more than the read. */
-    private final AtomicReference<@Nullable ReadBuffer> spare =
-            new AtomicReference<>(new ReadBuffer(Arena.ofAuto(), PIPE_BYTES));
+    private final AtomicReference<@Nullable ReadBuffer> spare = new AtomicReference<>();
+
+    private final AtomicBoolean spareAllocated = new AtomicBoolean();
 
     /**
      * Starts the thread.
@@ -137,7 +139,8 @@ public final class Pipes implements AutoCloseable {
 
     /** Returns the reusable buffer, or one from the arena while another pipe uses that. */
     private ReadBuffer takeLargeBuffer(Arena arena) {
-        ReadBuffer reused = spare.getAndSet(null);
+        ReadBuffer reused =
+                spareAllocated.getAndSet(true) ? spare.getAndSet(null) : new ReadBuffer(Arena.ofAuto(), PIPE_BYTES);
         return reused == null ? new ReadBuffer(arena, SHARED_PIPE_BYTES) : reused;
     }
 

@@ -51,7 +51,7 @@ class VolumeOperationRunnerTest {
         assign(DELETE);
         respond(true);
         var _ = report(State.READY);
-        CompletableFuture<Void> committed = report(State.SUCCEEDED);
+        CompletableFuture<Boolean> committed = report(State.SUCCEEDED);
         runner.disconnect();
         manager.last("Report").end(Status.UNAVAILABLE);
         time.advance(Duration.ofMinutes(1));
@@ -66,7 +66,7 @@ class VolumeOperationRunnerTest {
                         .build());
         assertThat(committed).isNotDone();
         respond(true);
-        assertThat(committed).isDone();
+        assertThat(committed).isCompletedWithValue(true);
         assertThat(started).hasSize(1);
         assertThat(cancelled).isEmpty();
     }
@@ -75,10 +75,19 @@ class VolumeOperationRunnerTest {
     void cancelsAnOperationThatIsNoLongerListed() throws IOException {
         assign(DELETE);
         respond(true);
-        CompletableFuture<Void> committed = report(State.FAILED);
+        CompletableFuture<Boolean> committed = report(State.FAILED);
         assign();
         assertThat(cancelled).containsExactly("one");
-        assertThat(committed).isDone();
+        assertThat(committed).isCompletedWithValue(false);
+    }
+
+    @Test
+    void tellsAnOperationThatTheLeaderHasGivenUpOnIt() throws IOException {
+        assign(DELETE);
+        respond(true);
+        CompletableFuture<Boolean> committed = report(State.READY);
+        respond(false);
+        assertThat(committed).isCompletedWithValue(false);
     }
 
     private void assign(VolumeOperation... operations) throws IOException {
@@ -86,8 +95,8 @@ class VolumeOperationRunnerTest {
         time.settle();
     }
 
-    private CompletableFuture<Void> report(State state) {
-        CompletableFuture<Void> committed = started.getFirst()
+    private CompletableFuture<Boolean> report(State state) {
+        CompletableFuture<Boolean> committed = started.getFirst()
                 .report(VolumeReport.newBuilder().setState(state).build());
         time.settle();
         return committed;

@@ -11,6 +11,7 @@ import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 
 /** Runs the backup or restore of a volume: opens the repository, and has the leader stop the tasks when asked to. */
 final class VolumeJobWorker implements VolumeWorker {
@@ -31,6 +32,9 @@ final class VolumeJobWorker implements VolumeWorker {
     /** Stops the volume's tasks on all nodes, until the job has ended. */
     interface TaskStopper {
         void stop() throws InterruptedException;
+
+        /** Asks the leader whether the job, and so the stop, still lasts. */
+        void requireStopped() throws IOException, InterruptedException;
     }
 
     VolumeJobWorker(VolumeOperation operation, VolumeOperator.Context context, ResticDirectories directories, Job job) {
@@ -45,7 +49,7 @@ final class VolumeJobWorker implements VolumeWorker {
     public void run() throws IOException, TaskFailure, InterruptedException {
         String location = operation.getJob().getRepository().getLocation();
         try (Restic restic = new Restic(operation.getJob().getRepository(), directories)) {
-            snapshot = job.run(operation, restic, this::stopTasks);
+            snapshot = job.run(operation, restic, new Stopper());
         } catch (ResticException e) {
             if (e.isRepositoryMissing() && ResticLocation.isDirectory(location)) {
                 throw new IOException(
@@ -57,10 +61,26 @@ final class VolumeJobWorker implements VolumeWorker {
         }
     }
 
-    private void stopTasks() throws InterruptedException {
-        var _ = context.report(
-                VolumeReport.newBuilder().setState(VolumeReport.State.READY).build());
-        stopped.await();
+    private final class Stopper implements TaskStopper {
+        private static final VolumeReport READY =
+                VolumeReport.newBuilder().setState(VolumeReport.State.READY).build();
+
+        @Override
+        public void stop() throws InterruptedException {
+            var _ = context.report(READY);
+            stopped.await();
+        }
+
+        @Override
+        public void requireStopped() throws IOException, InterruptedException {
+            try {
+                if (!context.report(READY).get()) {
+                    throw new IOException("the managers have given up on it");
+                }
+            } catch (ExecutionException e) {
+                throw new IllegalStateException(e);
+            }
+        }
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
@@ -17,12 +18,9 @@ import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
@@ -30,8 +28,6 @@ import java.util.function.Supplier;
  * rename. Data that the node had before is kept, under the volume's name with {@code .replaced-TIME}.
  */
 final class VolumeRestorer implements VolumeJobWorker.Job {
-    private static final DateTimeFormatter SUFFIX =
-            DateTimeFormatter.ofPattern("'.replaced-'uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
     private static final int KEPT_NAME_LENGTH_MAX = 200;
 
     private final Supplier<Volumes> volumes;
@@ -71,7 +67,7 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
             throw new IOException("its volume " + name + " has a driver or a device; remove that volume first");
         }
         String keptName =
-                name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SUFFIX.format(Instant.now());
+                name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
         Volume kept = staging.install(
                 staged, CreateVolume.newBuilder().setName(keptName).build());
         PathExchange.exchange(Path.of(existing.getMountpoint()), Path.of(kept.getMountpoint()));
@@ -88,19 +84,17 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
                     "it has a local volume " + volume.getName() + ", not the shared one; remove that first");
         }
         Path data = Path.of(volume.getMountpoint());
-        Path directory = data.resolveSibling(".restore");
+        Path downloads = SharedDataSwap.downloads(data);
+        AtomicFiles.deleteTree(downloads);
+        // A directory of its own, which the cleanup of an abandoned restore on another node leaves alone.
+        Path directory = downloads.resolve(UUID.randomUUID().toString());
         try {
             Path staged = download(restic, snapshot, directory);
             stop(tasks, volume.getName());
-            // Network file systems cannot exchange two directories.
-            if (Files.exists(data)) {
-                Files.move(
-                        data,
-                        data.resolveSibling(data.getFileName() + SUFFIX.format(Instant.now())),
-                        StandardCopyOption.ATOMIC_MOVE);
+            try (SharedDataSwap swap = SharedDataSwap.prepare(data, staged)) {
+                tasks.requireStopped();
+                swap.commit();
             }
-            Files.move(staged, data, StandardCopyOption.ATOMIC_MOVE);
-            DiskSync.fileSystem(data);
         } finally {
             AtomicFiles.deleteTree(directory);
         }

@@ -88,6 +88,7 @@ class SharedVolumeFenceTest {
         writers.values().forEach(writer -> writer.assertNothingLost(manager));
 
         restartedDaemonRenewsTheLease();
+        restoreReplacesTheDataOfAWriter();
     }
 
     private void formCluster() throws IOException {
@@ -164,6 +165,26 @@ class SharedVolumeFenceTest {
                 LabSwarm.SOON,
                 () -> leaseEnd(manager, task) > before,
                 () -> "it ends at " + leaseEnd(manager, task));
+    }
+
+    private void restoreReplacesTheDataOfAWriter() throws IOException {
+        Path password = Files.writeString(lab.state().resolve("password"), "correct horse battery");
+        Path repository = lab.state().resolve("repository");
+        manager.skep("backup", "configure", "--repository=" + repository, "--password-file=" + password, "--every=0")
+                .expect();
+        Path file = Files.writeString(fileSystem.resolve("killed/_data/file"), "backed up");
+        manager.skep("backup", "run", "killed").expect();
+        Files.writeString(file, "later");
+
+        manager.skep("volume", "restore", "killed").expect();
+
+        writer("killed").awaitWrite(manager);
+        assertThat(file).hasContent("backed up");
+        assertThat(manager.exec("sh", "-c", "cat " + ROOT + "/killed/_data.replaced-*/file")
+                        .expect())
+                .isEqualTo("later");
+        assertThat(fileSystem.resolve("killed/swaps")).isEmptyDirectory();
+        assertThat(fileSystem.resolve("killed/.restore")).isEmptyDirectory();
     }
 
     private static long leaseEnd(LabHost host, String task) {

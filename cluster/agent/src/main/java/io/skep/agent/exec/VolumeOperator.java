@@ -43,9 +43,9 @@ public interface VolumeOperator {
          * Sends a report, with retries, unless a later one replaces it first. Its IDs need not be set.
          *
          * @return completes when this report or a later one is committed, or the operation is no longer assigned;
-         *     without waiting for that if the state is RUNNING
+         *     without waiting for that if the state is RUNNING. True if the leader has then confirmed the operation.
          */
-        CompletableFuture<Void> report(VolumeReport report);
+        CompletableFuture<Boolean> report(VolumeReport report);
 
         /**
          * Opens a connection for bulk data to a manager, which the caller must close.

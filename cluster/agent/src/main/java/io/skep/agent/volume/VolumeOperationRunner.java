@@ -92,7 +92,7 @@ public final class VolumeOperationRunner {
 
     /** One operation. At most one of its reports is in flight. */
     private final class Run implements VolumeOperator.Context {
-        private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
+        private final List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
         private VolumeOperation operation;
         private VolumeOperator.@Nullable Execution execution;
         private @Nullable VolumeReport unsent = VolumeReport.getDefaultInstance();
@@ -116,33 +116,33 @@ public final class VolumeOperationRunner {
             if (execution != null) {
                 execution.cancel();
             }
-            completeWaiting();
+            completeWaiting(false);
         }
 
-        private void completeWaiting() {
-            List<CompletableFuture<Void>> done = List.copyOf(waiting);
+        private void completeWaiting(boolean current) {
+            List<CompletableFuture<Boolean>> done = List.copyOf(waiting);
             waiting.clear();
-            done.forEach(each -> each.complete(null));
+            done.forEach(each -> each.complete(current));
         }
 
         @Override
-        public CompletableFuture<Void> report(VolumeReport report) {
-            CompletableFuture<Void> committed = new CompletableFuture<>();
+        public CompletableFuture<Boolean> report(VolumeReport report) {
+            CompletableFuture<Boolean> committed = new CompletableFuture<>();
             Runnable step = () -> {
                 if (cancelled) {
-                    committed.complete(null);
+                    committed.complete(false);
                     return;
                 }
                 unsent = report;
                 if (report.getState() == VolumeReport.State.RUNNING) {
-                    committed.complete(null);
+                    committed.complete(false);
                 } else {
                     waiting.add(committed);
                 }
                 send();
             };
             if (!submit(step, 0)) {
-                committed.complete(null);
+                committed.complete(false);
             }
             return committed;
         }
@@ -188,7 +188,7 @@ public final class VolumeOperationRunner {
                 execution = operator.start(operation, this);
             }
             if (unsent == null) {
-                completeWaiting();
+                completeWaiting(current);
             }
             send();
         }

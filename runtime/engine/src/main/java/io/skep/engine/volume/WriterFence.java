@@ -1,6 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
+import io.skep.linux.HostMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,10 +41,9 @@ public final class WriterFence {
         this.watchdog = ProcessIdentity.read(directory.resolve("watchdog"));
     }
 
-    /** Returns the seconds since boot, including suspend. Leases use this clock, which cannot be set. */
+    /** Returns the time on the clock of leases, which cannot be set. */
     public static long uptimeSeconds() throws IOException {
-        String uptime = Files.readString(Path.of("/proc/uptime"));
-        return Long.parseLong(uptime.substring(0, uptime.indexOf('.')));
+        return HostMachine.uptime().toSeconds();
     }
 
     /**
@@ -59,6 +59,7 @@ public final class WriterFence {
         LocalDriver.validate(name, Map.of());
         Path home = root.require().resolve(name);
         NetworkShares.runOnPlatformThread(() -> {
+            SharedDataSwap.cancelAll(home);
             if (mustExist && !Files.isDirectory(home.resolve(LocalDriver.DATA))) {
                 throw new EngineException(
                         EngineException.Kind.UNAVAILABLE,

@@ -176,14 +176,34 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                 backUp();
             } else if (isMounted()) {
                 fail("the volume is in use", false);
+            } else if (SimulatedVolumes.isShared(operation.getVolumes(0).getName())) {
+                swap(operation.getVolumes(0).getName(), job);
             } else {
-                String name = operation.getVolumes(0).getName();
-                volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
-                // A write of its own tells the restored data from the data that the snapshot was taken of.
-                volumes.restores.put(job.getId(), volumes.write(volumes.open(operation.getNodeId(), name)));
-                world.invariants().onRestore(operation.getNodeId(), name);
-                later(() -> report(State.SUCCEEDED));
+                install(job);
             }
+        }
+
+        /** As {@code SharedDataSwap}: prepares, asks the leader, and commits unless a writer has come between. */
+        private void swap(String name, VolumeJob job) {
+            volumes.swaps.put(name, job.getId());
+            var _ = context.report(
+                            VolumeReport.newBuilder().setState(State.READY).build())
+                    .thenAccept(current -> later(() -> {
+                        if (current && volumes.swaps.remove(name, job.getId())) {
+                            install(job);
+                        } else {
+                            fail("a task has started meanwhile", false);
+                        }
+                    }));
+        }
+
+        private void install(VolumeJob job) {
+            String name = operation.getVolumes(0).getName();
+            volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
+            // A write of its own tells the restored data from the data that the snapshot was taken of.
+            volumes.restores.put(job.getId(), volumes.write(volumes.open(operation.getNodeId(), name)));
+            world.invariants().onRestore(operation.getNodeId(), name);
+            later(() -> report(State.SUCCEEDED));
         }
 
         /** A snapshot's ID is the number of the last write that it contains. */

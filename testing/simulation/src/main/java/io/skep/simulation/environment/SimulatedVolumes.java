@@ -46,6 +46,9 @@ public final class SimulatedVolumes {
     /** The IDs of the tasks that have not confirmed that they no longer write, by shared volume. */
     private final Map<String, Set<String>> writerMarks = new HashMap<>();
 
+    /** The ID of the restore that may replace the data, by shared volume. A new writer cancels it. */
+    public final Map<String, String> swaps = new HashMap<>();
+
     public static boolean isShared(String name) {
         return name.startsWith(SHARED_PREFIX);
     }
@@ -57,7 +60,9 @@ public final class SimulatedVolumes {
     /** Marks a task as a writer of a shared volume, and returns the other tasks that are. */
     public List<String> markWriter(String name, String taskId) {
         Set<String> marks = writerMarks.computeIfAbsent(name, _ -> new TreeSet<>());
-        marks.add(taskId);
+        if (marks.add(taskId)) {
+            swaps.remove(name);
+        }
         return marks.stream().filter(other -> !other.equals(taskId)).toList();
     }
 

@@ -19,6 +19,7 @@ import io.skep.engine.container.ContainerContext;
 import io.skep.engine.container.ContainerRecordStore;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
+import io.skep.engine.container.OperationLimit;
 import io.skep.engine.container.Pipes;
 import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.device.DeviceMonitor;
@@ -340,6 +341,8 @@ public final class Engine implements AutoCloseable {
                 InstantSource.system(),
                 executor,
                 timer,
+                new OperationLimit(timer),
+                new OperationLimit(timer),
                 events::publish,
                 timings,
                 new AtomicBoolean());

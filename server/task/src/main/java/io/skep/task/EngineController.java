@@ -202,7 +202,8 @@ final class EngineController implements TaskController {
             more.getHostConfigBuilder().addAllMounts(files);
             create = more.build();
         }
-        try {
+        try (var _ = executor.containers().startLimit().acquire()) {
+            cancellation.check();
             CreateContainer complete = create;
             container =
                     executor.networks().create(task, () -> executor.containers().create(wanted.name(), complete, ""));
@@ -254,11 +255,13 @@ final class EngineController implements TaskController {
             requireMountSources(found.record().getHostConfig(), cancellation);
             executor.volumes().mark(task);
             cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
-            cancellation.check();
-            executor.files().write(task, executor.node());
-            executor.networkConfigurer().apply();
-            executor.networks().ensure(task);
-            found.start();
+            try (var _ = executor.containers().startLimit().acquire()) {
+                cancellation.check();
+                executor.files().write(task, executor.node());
+                executor.networkConfigurer().apply();
+                executor.networks().ensure(task);
+                found.start();
+            }
         }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
         ContainerState started = found.record().getState();
@@ -378,7 +381,7 @@ final class EngineController implements TaskController {
     /** Returns the container, which others may have removed since it was found last. */
     private @Nullable Container find() {
         Container known = container;
-        if (known == null || !executor.exists(known)) {
+        if (known == null || !executor.containers().exists(known)) {
             known = executor.find(taskId);
             if (known != null) {
                 container = known;

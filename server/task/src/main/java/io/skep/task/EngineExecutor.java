@@ -320,12 +320,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     /** Returns the container of a task, or null when there is none. */
     @Nullable
     Container find(String taskId) {
-        for (Container container : containers().all()) {
-            if (taskId.equals(container.record().getConfig().getLabelsMap().get(TaskContainer.LABEL_TASK))) {
-                return container;
-            }
-        }
-        return null;
+        return containers().withLabel(TaskContainer.LABEL_TASK, taskId);
     }
 
     static boolean hasStarted(@Nullable Container container) {
@@ -351,10 +346,6 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         } finally {
             starts.remove(news);
         }
-    }
-
-    boolean exists(Container container) {
-        return containers().all().contains(container);
     }
 
     /**

@@ -204,7 +204,11 @@ public final class Container implements CommitSource {
         if (isRunningOrRestarting()) {
             stop(SignalNames.KILL, Duration.ZERO);
         }
-        if (!delete(volumes)) {
+        boolean deleted;
+        try (var _ = context.cleanups().acquire()) {
+            deleted = delete(volumes);
+        }
+        if (!deleted) {
             // The kill has triggered the automatic removal, which does the rest.
             removed.join();
             return;
@@ -368,7 +372,14 @@ public final class Container implements CommitSource {
     private void watchExit(ContainerRun exiting) {
         context.executor().execute(() -> {
             try {
-                handleExit(exiting, exiting.awaitProcessExit());
+                Exit exit = exiting.awaitProcessExit();
+                boolean remove;
+                try (var _ = exiting.beginCleanup(context.cleanups())) {
+                    remove = handleExit(exiting, exit);
+                }
+                if (remove) {
+                    autoRemove();
+                }
             } catch (InterruptedException e) {
                 LOG.debug("container {}: exit handling deferred to the next engine start", record.getName());
             } catch (RuntimeException e) {
@@ -377,8 +388,8 @@ public final class Container implements CommitSource {
         });
     }
 
-    /** Records the exit of a run even if its cleanup fails, then restarts or removes the container. */
-    private void handleExit(ContainerRun exiting, Exit exit) {
+    /** Records the exit of a run even if its cleanup fails, and returns whether the container is to be removed. */
+    private boolean handleExit(ContainerRun exiting, Exit exit) {
         boolean restarting;
         boolean remove;
         boolean outOfMemory;
@@ -386,7 +397,7 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             if (run != exiting) {
-                return;
+                return false;
             }
             // Read before the runtime deletes the cgroup.
             outOfMemory = ContainerStatsCollector.wasOomKilled(launcher.cgroupPath(record));
@@ -434,9 +445,7 @@ public final class Container implements CommitSource {
             exiting.markExitRecorded();
             awaited.complete(exit.code());
         }
-        if (remove) {
-            autoRemove();
-        }
+        return remove;
     }
 
     /** Returns the future of the exit being handled and replaces it, so that later callers wait for the next exit. */
@@ -481,6 +490,14 @@ public final class Container implements CommitSource {
     }
 
     private void restartByPolicy() {
+        try (var _ = context.starts().acquire()) {
+            relaunch();
+        } catch (InterruptedException e) {
+            LOG.debug("container {}: restart deferred to the next engine start", record.getName());
+        }
+    }
+
+    private void relaunch() {
         lock.lock();
         try {
             if (status() != ContainerStatus.RESTARTING || context.shuttingDown().get()) {

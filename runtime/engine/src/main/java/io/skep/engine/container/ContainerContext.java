@@ -25,6 +25,8 @@ import java.util.function.Consumer;
  * @param cgroupParent parent cgroup of containers that specify none
  * @param executor runs tasks on virtual threads
  * @param timer its tasks must not block
+ * @param starts limits the starts of tasks and those by a restart policy; a user's start does not wait
+ * @param cleanups limits the cleanups after exits, and removals
  * @param events receives engine events; must not block
  * @param shuttingDown set once the host shuts down; no container starts afterwards
  */
@@ -44,6 +46,8 @@ public record ContainerContext(
         InstantSource clock,
         ExecutorService executor,
         ScheduledExecutorService timer,
+        OperationLimit starts,
+        OperationLimit cleanups,
         Consumer<EngineEvent> events,
         Timings timings,
         AtomicBoolean shuttingDown) {}

@@ -40,6 +40,7 @@ final class ContainerRun {
 
     private static final Logger LOG = LoggerFactory.getLogger(ContainerRun.class);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
     private final String id;
     private final String name;
@@ -51,6 +52,9 @@ final class ContainerRun {
     private final ProcessOutput output;
     private final List<AutoCloseable> readers = new ArrayList<>();
     private final CompletableFuture<Void> exitRecorded = new CompletableFuture<>();
+
+    /** Null while the process runs; completes when the cleanup after its exit has its turn. */
+    private volatile @Nullable CompletableFuture<Void> cleanupBegun;
 
     /** Completes with null if the container has no stdin. */
     final CompletableFuture<Pipes.@Nullable PipeWriter> input = new CompletableFuture<>();
@@ -251,6 +255,17 @@ final class ContainerRun {
         return exit;
     }
 
+    /** Waits for the turn of the cleanup after the exit. */
+    OperationLimit.Permit beginCleanup(OperationLimit limit) throws InterruptedException {
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        cleanupBegun = begun;
+        try {
+            return limit.acquire();
+        } finally {
+            begun.complete(null);
+        }
+    }
+
     /** Wakes the callers of {@link #awaitExitRecorded}. */
     void markExitRecorded() {
         exitRecorded.complete(null);
@@ -259,15 +274,23 @@ final class ContainerRun {
     /**
      * Waits until the container has recorded the exit of this run.
      *
-     * @param timeout negative for no limit
+     * @param timeout for the process to exit, negative for no limit; the cleanup may then wait behind many others
      * @return false on a timeout
      */
     boolean awaitExitRecorded(Duration timeout) throws InterruptedException {
+        if (await(exitRecorded, timeout)) {
+            return true;
+        }
+        CompletableFuture<Void> begun = cleanupBegun;
+        return begun != null && await(begun, Duration.ofSeconds(-1)) && await(exitRecorded, CLEANUP_TIMEOUT);
+    }
+
+    private static boolean await(CompletableFuture<Void> event, Duration timeout) throws InterruptedException {
         try {
             if (timeout.isNegative()) {
-                exitRecorded.get();
+                event.get();
             } else {
-                exitRecorded.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+                event.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
             }
             return true;
         } catch (TimeoutException e) {

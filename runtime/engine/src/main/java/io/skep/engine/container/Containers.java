@@ -174,6 +174,26 @@ public final class Containers {
                 .toList();
     }
 
+    /** Returns any container with a label of this value, or null. */
+    public @Nullable Container withLabel(String label, String value) {
+        for (Container container : byId.values()) {
+            if (value.equals(container.record().getConfig().getLabelsMap().get(label))) {
+                return container;
+            }
+        }
+        return null;
+    }
+
+    /** Returns false once a container has been removed. */
+    public boolean exists(Container container) {
+        return byId.containsKey(container.id());
+    }
+
+    /** Returns the limit that callers observe when they create or start containers in bulk. */
+    public OperationLimit startLimit() {
+        return context.starts();
+    }
+
     /** Returns which images are needed. */
     public List<ImageUsers.User> imageUsers() {
         return byId.values().stream()

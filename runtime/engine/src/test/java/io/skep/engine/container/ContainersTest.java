@@ -116,6 +116,27 @@ final class ContainersTest {
     }
 
     @Test
+    void theWaitForACleanupDoesNotCountAsGracePeriod() throws Exception {
+        Container polite = engine.containers()
+                .create(
+                        "queued",
+                        TestEngine.createRequest("sh", "-c", "trap 'exit 5' TERM; echo up; sleep 600 & wait"),
+                        "");
+        polite.start();
+        TestEngine.awaitLine(polite, "up");
+        // These stop counting only after the grace period.
+        for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
+            var _ = engine.instance.context.cleanups().acquire();
+        }
+        polite.stop("", Duration.ofSeconds(4));
+        assertThat(polite.record().getState().getExitCode()).isEqualTo(5);
+        assertThat(engine.events)
+                .filteredOn(event ->
+                        event.id().equals(polite.id()) && event.action().equals("kill"))
+                .hasSize(1);
+    }
+
+    @Test
     void stopSignalsBeforeKilling() throws Exception {
         Container polite = engine.containers()
                 .create(

@@ -133,6 +133,8 @@ public final class TestEngine implements AutoCloseable {
                     InstantSource.system(),
                     executor,
                     timer,
+                    new OperationLimit(timer),
+                    new OperationLimit(timer),
                     this::publish,
                     new Timings(),
                     new AtomicBoolean());

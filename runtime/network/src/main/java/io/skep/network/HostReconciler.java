@@ -42,6 +42,8 @@ final class HostReconciler implements AutoCloseable {
     private static final Duration SETTLE = Duration.ofMillis(50);
 
     private static final Duration PAUSE = Duration.ofMillis(450);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+    private static final int PAUSE_PER_PASS = 4;
     private static final Duration POLL = Duration.ofMillis(1400);
     private static final Duration BACKOFF_MIN = Duration.ofSeconds(1);
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(30);
@@ -115,13 +117,19 @@ final class HostReconciler implements AutoCloseable {
                 }
                 if (requested && pause(SETTLE)) {
                     changed.set(false);
-                    reconcile(rulesetChanged.getAndSet(false));
-                    var _ = pause(PAUSE);
+                    long startNanos = System.nanoTime();
+                    boolean found = reconcile(rulesetChanged.getAndSet(false));
+                    var _ = pause(found ? PAUSE : pauseAfter(Duration.ofNanos(System.nanoTime() - startNanos)));
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Each start and stop of a container causes a pass over all of them, so passes get a fixed share of the time. */
+    private static Duration pauseAfter(Duration pass) {
+        return Duration.ofMillis(Math.clamp(PAUSE_PER_PASS * pass.toMillis(), PAUSE.toMillis(), PAUSE_MAX.toMillis()));
     }
 
     /** Returns false when closed meanwhile. */
@@ -153,7 +161,8 @@ final class HostReconciler implements AutoCloseable {
         }
     }
 
-    private void reconcile(boolean rulesetRequested) {
+    /** Runs a pass, and returns whether it found a difference. */
+    private boolean reconcile(boolean rulesetRequested) {
         long now = System.nanoTime();
         Set<String> waiting = failures.entrySet().stream()
                 .filter(each -> !each.getValue().isDue(now))
@@ -176,6 +185,7 @@ final class HostReconciler implements AutoCloseable {
         }
         log(repairs.stream().filter(each -> each.failure() == null).toList());
         recordFailures(repairs, waiting);
+        return !repairs.isEmpty();
     }
 
     private void recordFailures(List<Repair> repairs, Set<String> waiting) {

@@ -625,8 +625,11 @@ public final class Container implements CommitSource {
         if (!exiting.awaitExitRecorded(KILL_TIMEOUT)) {
             throw new EngineException(
                     EngineException.Kind.INTERNAL,
-                    "container " + id() + " did not exit within " + KILL_TIMEOUT.toSeconds()
-                            + " s of SIGKILL: one of its processes is blocked in the kernel");
+                    exiting.hasExited()
+                            ? "container " + id() + " has exited, but the release of its mounts and networks hangs;"
+                                    + " check the file systems of its volumes"
+                            : "container " + id() + " did not exit within " + KILL_TIMEOUT.toSeconds()
+                                    + " s of SIGKILL: one of its processes is blocked in the kernel");
         }
     }
 

@@ -40,7 +40,7 @@ final class ContainerRun {
 
     private static final Logger LOG = LoggerFactory.getLogger(ContainerRun.class);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofMinutes(1);
 
     private final String id;
     private final String name;
@@ -264,6 +264,11 @@ final class ContainerRun {
         } finally {
             begun.complete(null);
         }
+    }
+
+    /** Returns whether the process is known to have exited. */
+    boolean hasExited() {
+        return cleanupBegun != null;
     }
 
     /** Wakes the callers of {@link #awaitExitRecorded}. */

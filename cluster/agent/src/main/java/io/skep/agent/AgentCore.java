@@ -268,6 +268,11 @@ public final class AgentCore {
         private NodeDescription described;
         private boolean mayDescribe;
 
+        /** The description in the cluster state. The registration of an abandoned session may overwrite it late. */
+        private @Nullable NodeDescription stored;
+
+        private boolean storedChanged;
+
         ActiveSession(
                 Peer manager, boolean toPreferred, ManagerTransport.Connection connection, NodeDescription described) {
             this.manager = manager;
@@ -288,11 +293,23 @@ public final class AgentCore {
             NodeDescription current = description.get();
             if (!withoutHostState(current).equals(withoutHostState(described))) {
                 inner.close();
-            } else if (mayDescribe && !current.equals(described)) {
+            } else if (mayDescribe && (!current.equals(described) || isOverwritten(current))) {
                 // Conditions come and go, and a new session would end the log streams and execs of this one.
                 mayDescribe = false;
+                storedChanged = false;
                 inner.describe(current);
             }
+        }
+
+        private boolean isOverwritten(NodeDescription current) {
+            return storedChanged && stored != null && !withoutLabels(stored).equals(withoutLabels(current));
+        }
+
+        /** The leader adds engine labels of its own. */
+        private static NodeDescription withoutLabels(NodeDescription description) {
+            return description.toBuilder()
+                    .setEngine(description.getEngine().toBuilder().clearLabels())
+                    .build();
         }
 
         private static NodeDescription withoutHostState(NodeDescription description) {
@@ -311,7 +328,7 @@ public final class AgentCore {
             if (status.isOk()) {
                 described = sent;
                 refresh();
-            } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+            } else if (status.getCode() == Status.Code.UNIMPLEMENTED && !sent.equals(described)) {
                 inner.close();
             }
         }
@@ -333,6 +350,12 @@ public final class AgentCore {
             }
             volumeOperations.assign(message.getVolumeOperationsList(), connection.channel());
             listener.onSessionMessage(message);
+            if (message.getNode().hasDescription()
+                    && !message.getNode().getDescription().equals(stored)) {
+                stored = message.getNode().getDescription();
+                storedChanged = true;
+                refreshDescription();
+            }
         }
 
         @Override

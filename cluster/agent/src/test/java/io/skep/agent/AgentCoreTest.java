@@ -25,6 +25,7 @@ import io.skep.wire.SessionRequest;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
+import io.skep.wire.UpdateDescriptionResponse;
 import io.skep.wire.UpdateTaskStatusRequest;
 import io.skep.wire.UpdateTaskStatusResponse;
 import io.skep.wire.WeightedPeer;
@@ -256,6 +257,39 @@ class AgentCoreTest {
                         .getHostname())
                 .isEqualTo("renamed");
         assertThat(told).as("a wished end is no failure").doesNotContain("disconnected OK");
+    }
+
+    @Test
+    void resendsADescriptionThatALateRegistrationOverwrote() {
+        agent.start();
+        time.settle();
+        accept("s1");
+        NodeDescription own =
+                manager.last("Session").request(SessionRequest.class).getDescription();
+        sendStoredDescription(own);
+        assertThat(manager.all("UpdateDescription")).isEmpty();
+
+        sendStoredDescription(own.toBuilder().setRecoveringTasks(true).build());
+        assertThat(manager.last("UpdateDescription")
+                        .request(SessionRequest.class)
+                        .getDescription())
+                .isEqualTo(own);
+
+        manager.last("UpdateDescription").answer(UpdateDescriptionResponse.getDefaultInstance());
+        time.settle();
+        assertThat(manager.all("UpdateDescription")).hasSize(1);
+    }
+
+    private void sendStoredDescription(NodeDescription stored) {
+        manager.last("Session")
+                .send(SessionMessage.newBuilder()
+                        .setSessionId("s1")
+                        .addManagers(WeightedPeer.newBuilder().setPeer(MANAGER).setWeight(10))
+                        .setNode(Node.newBuilder()
+                                .setDescription(stored)
+                                .addAttachments(NetworkAttachment.newBuilder().addAddresses("10.0.0.2/24")))
+                        .build());
+        time.settle();
     }
 
     @Test

@@ -120,6 +120,7 @@ public final class DependencyCheck {
         return condition != Condition.SERVICE_COMPLETED_SUCCESSFULLY
                 && state.tasksOfService(service.getId()).stream()
                         .anyMatch(task -> TaskStates.isDesired(task)
+                                && (!TaskStates.isJob(service) || JobRuns.isCurrent(service, task))
                                 && hasReached(task, condition)
                                 && isStatusCurrent.test(task));
     }

@@ -63,6 +63,13 @@ public final class JobRuns {
         return runs.isEmpty() || runs.getLast().getState() != JobRun.State.RUNNING ? null : runs.getLast();
     }
 
+    /** Returns whether a task belongs to the job's current iteration, and that has not ended. */
+    public static boolean isCurrent(Service job, Task task) {
+        return task.getJobIteration().getIndex()
+                        == job.getJobStatus().getJobIteration().getIndex()
+                && isActive(job);
+    }
+
     /** Returns whether a task belongs to one of the kept runs of its scheduled job. */
     public static boolean isKept(Service job, Task task) {
         return job.getSchedule().getRunsList().stream()

@@ -90,7 +90,7 @@ public final class JobOrchestrator extends Orchestrator {
     @Override
     protected void restart(Transaction transaction, Instant now, Service service, Task task) {
         Node node = transaction.state().nodes().get(task.getNodeId());
-        if (!isCurrent(service, task)) {
+        if (!JobRuns.isCurrent(service, task)) {
             retire(transaction, task);
         } else if (service.getSpec().hasGlobalJob() && (node == null || TaskStates.evictsTasks(node))) {
             TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
@@ -107,7 +107,7 @@ public final class JobOrchestrator extends Orchestrator {
                 return false;
             }
             for (Task task : slots.tasks(state, key)) {
-                if (!isCurrent(service, task)) {
+                if (!JobRuns.isCurrent(service, task)) {
                     retire(transaction, task);
                 }
             }
@@ -125,12 +125,6 @@ public final class JobOrchestrator extends Orchestrator {
         if (task.getStatus().getState() != TaskState.COMPLETE) {
             TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         }
-    }
-
-    private static boolean isCurrent(Service service, Task task) {
-        return task.getJobIteration().getIndex()
-                        == service.getJobStatus().getJobIteration().getIndex()
-                && JobRuns.isActive(service);
     }
 
     private boolean reconcileReplicated(Transaction transaction, Instant now, Service service) {
@@ -190,7 +184,7 @@ public final class JobOrchestrator extends Orchestrator {
     private List<Task> current(ClusterState state, Service service, SlotKey key) {
         List<Task> current = new ArrayList<>();
         for (Task task : slots.tasks(state, key)) {
-            if (isCurrent(service, task) && task.getDesiredState() != TaskState.REMOVE) {
+            if (JobRuns.isCurrent(service, task) && task.getDesiredState() != TaskState.REMOVE) {
                 current.add(task);
             }
         }

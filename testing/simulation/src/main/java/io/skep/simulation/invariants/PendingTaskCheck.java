@@ -45,7 +45,8 @@ public final class PendingTaskCheck {
         if (task.getHeld()) {
             return StartOrderRules.isBlocked(state, service, _ -> true)
                     ? null
-                    : "task " + task.getId() + " is held although its dependencies are met";
+                    : "task " + task.getId() + " is held although " + StartOrderRules.entries(service) + " are met: "
+                            + task.getStatus().getErr();
         }
         for (Node node : state.nodes().values()) {
             if ((task.getNodeId().isEmpty() || task.getNodeId().equals(node.getId())) && canRun(state, node, task)) {

@@ -70,7 +70,7 @@ public final class StartOrderRules {
         return false;
     }
 
-    private static List<String> entries(Service service) {
+    static List<String> entries(Service service) {
         String label = service.getSpec().getAnnotations().getLabelsOrDefault("io.skep.depends-on", "");
         return label.isEmpty() ? List.of() : Arrays.asList(label.split(",", -1));
     }

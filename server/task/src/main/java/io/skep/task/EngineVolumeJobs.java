@@ -52,7 +52,7 @@ final class EngineVolumeJobs {
                 context,
                 directories,
                 operation.getJob().getJob().getRestore()
-                        ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()))
+                        ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()), claims)
                         : new VolumeSaver(containers, volumes, execs, claims, pauses));
     }
 }

@@ -6,11 +6,13 @@ import io.skep.common.EngineException;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
+import io.skep.linux.PathExchange;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +63,17 @@ final class TaskVolumes {
         if (!wanted.equals(VolumeGeneration.of(volume))) {
             wanted.mark(volume);
         }
+    }
+
+    /**
+     * Exchanges a volume's data with a directory, unless a task has marked the volume since it had this generation.
+     * Tasks do that before they start.
+     */
+    synchronized void exchangeData(Volume volume, @Nullable VolumeGeneration expected, Path other) throws IOException {
+        if (!Objects.equals(expected, VolumeGeneration.of(volume))) {
+            throw new IOException("a task has started to write to the volume meanwhile; try again");
+        }
+        PathExchange.exchange(Path.of(volume.getMountpoint()), other);
     }
 
     /** Marks the volumes that were pinned while their task ran. If that fails, the next task does it. */

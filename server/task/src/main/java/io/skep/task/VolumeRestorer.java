@@ -12,7 +12,6 @@ import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
-import io.skep.linux.PathExchange;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
@@ -32,10 +31,12 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
 
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
+    private final TaskVolumes claims;
 
-    VolumeRestorer(Supplier<Volumes> volumes, Supplier<VolumeUsers> users) {
+    VolumeRestorer(Supplier<Volumes> volumes, Supplier<VolumeUsers> users, TaskVolumes claims) {
         this.volumes = volumes;
         this.users = users;
+        this.claims = claims;
     }
 
     @Override
@@ -66,11 +67,14 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
         if (!VolumeGeneration.appliesTo(existing)) {
             throw new IOException("its volume " + name + " has a driver or a device; remove that volume first");
         }
+        // After a restart this may be a second run, whose job ends at any time with the first one's report.
+        VolumeGeneration generation = VolumeGeneration.of(existing);
+        tasks.requireStopped();
         String keptName =
                 name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
         Volume kept = staging.install(
                 staged, CreateVolume.newBuilder().setName(keptName).build());
-        PathExchange.exchange(Path.of(existing.getMountpoint()), Path.of(kept.getMountpoint()));
+        claims.exchangeData(existing, generation, Path.of(kept.getMountpoint()));
         DiskSync.fileSystem(Path.of(existing.getMountpoint()));
         return snapshot;
     }

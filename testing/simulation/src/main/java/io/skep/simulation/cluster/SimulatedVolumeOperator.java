@@ -13,6 +13,7 @@ import io.skep.wire.VolumeReport.State;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.BooleanSupplier;
 
 /**
  * Carries out a node's volume operations on {@link SimulatedVolumes}. A source sends its last pass when the leader says
@@ -176,32 +177,42 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                 backUp();
             } else if (isMounted()) {
                 fail("the volume is in use", false);
-            } else if (SimulatedVolumes.isShared(operation.getVolumes(0).getName())) {
-                swap(operation.getVolumes(0).getName(), job);
             } else {
-                install(job);
+                swap(operation.getVolumes(0).getName(), job);
             }
         }
 
-        /** As {@code SharedDataSwap}: prepares, asks the leader, and commits unless a writer has come between. */
+        /** As {@code VolumeRestorer}: prepares, asks the leader, and commits unless a writer has come between. */
         private void swap(String name, VolumeJob job) {
-            volumes.swaps.put(name, job.getId());
+            BooleanSupplier untouched;
+            if (SimulatedVolumes.isShared(name)) {
+                volumes.swaps.put(name, job.getId());
+                untouched = () -> volumes.swaps.remove(name, job.getId());
+            } else {
+                long generation = generation(name);
+                untouched = () -> generation(name) == generation;
+            }
             var _ = context.report(
                             VolumeReport.newBuilder().setState(State.READY).build())
                     .thenAccept(current -> later(() -> {
-                        if (current && volumes.swaps.remove(name, job.getId())) {
-                            install(job);
+                        if (current && untouched.getAsBoolean()) {
+                            install(name, job);
                         } else {
                             fail("a task has started meanwhile", false);
                         }
                     }));
         }
 
-        private void install(VolumeJob job) {
-            String name = operation.getVolumes(0).getName();
+        private long generation(String name) {
+            SimulatedVolumes.Copy copy = volumes.find(operation.getNodeId(), name);
+            return copy == null ? 0 : copy.generation;
+        }
+
+        private void install(String name, VolumeJob job) {
             volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
+            SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), name);
             // A write of its own tells the restored data from the data that the snapshot was taken of.
-            volumes.restores.put(job.getId(), volumes.write(volumes.open(operation.getNodeId(), name)));
+            copy.lastWrite = volumes.restores.computeIfAbsent(job.getId(), _ -> volumes.write(copy));
             world.invariants().onRestore(operation.getNodeId(), name);
             later(() -> report(State.SUCCEEDED));
         }

@@ -61,6 +61,13 @@ public final class ScheduleRules {
                 schedule(job).substring("*/".length(), schedule(job).indexOf(' ')));
     }
 
+    /** A dormant schedule fires too, if it was set while the leader's clock was years behind. */
+    private static boolean isOnSchedule(Service job, long second) {
+        return isFiring(job)
+                ? second % period(job) == 0
+                : Instant.ofEpochSecond(second).toString().endsWith("-02-29T00:00:00Z");
+    }
+
     /** Returns whether a job has dealt with the last scheduled time that a clock has passed. */
     public static boolean hasCaughtUp(Service job, Instant clock) {
         return contains(job.getSchedule(), clock.getEpochSecond() - clock.getEpochSecond() % period(job));
@@ -115,7 +122,7 @@ public final class ScheduleRules {
                 "started a run without a scheduled time or a command");
         require(job, times.size() <= 1, "caught up more than once");
         for (long time : times) {
-            require(job, time % period(timed) == 0 && time <= change.at().getEpochSecond(), "ran off schedule");
+            require(job, isOnSchedule(timed, time) && time <= change.at().getEpochSecond(), "ran off schedule");
             require(
                     job,
                     fired.computeIfAbsent(job.getId(), _ -> new HashSet<>()).add(time),
@@ -135,16 +142,29 @@ public final class ScheduleRules {
         for (TimeRange range : after.getHandledList()) {
             long time = range.getLast();
             if (!contains(before, time) && before.getHandled(0).getFirst() < time) {
+                require(job, isOnSchedule(job, time), "handled a time that is not on its schedule");
                 boolean skipped = !label(job, ".overlap").equals("replace")
                         && after.getRunsCount() > 0
                         && after.getRunsList().getLast().getSkipped() > 0
-                        && !isIdle(job);
+                        && (!isIdle(job) || endedAfterSkipping(before, after));
                 require(
                         job,
                         times.contains(time) || after.getQueued().getSeconds() == time || skipped,
-                        "lost the time " + Instant.ofEpochSecond(time));
+                        "lost the time " + Instant.ofEpochSecond(time) + "; its runs are "
+                                + after.getRunsList().stream()
+                                        .map(run -> run.getState() + " skipped " + run.getSkipped())
+                                        .toList());
             }
         }
+    }
+
+    /** Returns whether the run that was in progress made the job skip a time in the step in which it ended. */
+    private static boolean endedAfterSkipping(ScheduleStatus before, ScheduleStatus after) {
+        JobRun last = after.getRunsList().getLast();
+        return before.getRunsList().stream()
+                .anyMatch(run -> run.getNumber() == last.getNumber()
+                        && run.getState() == JobRun.State.RUNNING
+                        && run.getSkipped() < last.getSkipped());
     }
 
     private void checkResults(CommittedChange change, Service before, Service job) {

@@ -110,6 +110,10 @@ public final class RaftNode implements AutoCloseable {
     private final List<Consumer<Leadership>> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> memberListeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+    /** One for all callers: each copy stays in memory until the original completes, and health checks keep asking. */
+    private final CompletableFuture<Void> stoppedCopy = stopped.copy();
+
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<Thread> snapshotWriters = new ConcurrentLinkedQueue<>();
     private volatile Leadership leadership = new Leadership(0, null, false);
@@ -250,7 +254,7 @@ public final class RaftNode implements AutoCloseable {
 
     /** Completes when this node stops: normally after {@link #close()}, otherwise with the cause. */
     public CompletableFuture<Void> stopped() {
-        return stopped.copy();
+        return stoppedCopy;
     }
 
     /**

@@ -67,6 +67,13 @@ final class RaftConsensusTest {
         }
     }
 
+    @Test
+    void pollingForAFailureKeepsNothingInMemory() throws Exception {
+        try (RaftConsensus consensus = RaftConsensus.bootstrap(settings(), new NoPeers(), new Store())) {
+            assertThat(consensus.stopped()).isSameAs(consensus.stopped()).isNotDone();
+        }
+    }
+
     private static CompletableFuture<Leadership> ready(RaftConsensus consensus) {
         CompletableFuture<Leadership> ready = new CompletableFuture<>();
         consensus.onLeadership(leadership -> {

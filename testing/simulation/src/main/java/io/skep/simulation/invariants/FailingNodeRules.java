@@ -50,7 +50,10 @@ final class FailingNodeRules {
                 return;
             }
             for (CommittedChange.OfTask each : tasks) {
-                if ((each.before() == null || each.before().getNodeId().isEmpty())
+                // A rebalance withdraws a replacement that cannot be scheduled in the step that creates it.
+                if ((each.before() == null
+                                ? TaskPredicates.isLive(each.task())
+                                : each.before().getNodeId().isEmpty())
                         && !each.task().getNodeId().isEmpty()
                         && TaskPredicates.inSlot(change.after(), service, each.task()).stream()
                                 .noneMatch(HandoverRules::isRebalancing)) {

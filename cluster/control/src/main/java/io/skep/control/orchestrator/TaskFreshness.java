@@ -28,9 +28,14 @@ public final class TaskFreshness {
         if (servesElsewhere(service, task)) {
             return true;
         }
+        // A task keeps its version when it adopts other constraints, and a rollback may return to that version.
         if (service.hasSpecVersion()
                 && task.hasSpecVersion()
-                && service.getSpecVersion().equals(task.getSpecVersion())) {
+                && service.getSpecVersion().equals(task.getSpecVersion())
+                && service.getSpec()
+                        .getTask()
+                        .getPlacement()
+                        .equals(task.getSpec().getPlacement())) {
             return false;
         }
         if (task.hasEndpoint()

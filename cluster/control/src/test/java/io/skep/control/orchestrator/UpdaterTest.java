@@ -260,12 +260,7 @@ class UpdaterTest {
         start(1, config().setOrder(UpdateOrder.START_FIRST));
         cluster.setImage("web-id", "nginx:2");
         cluster.setImage("web-id", "nginx:1");
-        boolean done = cluster.attempt(Command.newBuilder()
-                .setUpdateService(UpdateServiceRequest.newBuilder()
-                        .setServiceId("web-id")
-                        .setServiceVersion(cluster.service("web-id").getMeta().getVersion())
-                        .setRollback(UpdateServiceRequest.Rollback.PREVIOUS)));
-        assertThat(done).isTrue();
+        rollBack();
         cluster.advance(Duration.ofMinutes(1));
 
         assertThat(images()).containsExactly("nginx:2");
@@ -491,6 +486,36 @@ class UpdaterTest {
         cluster.advance(Duration.ofSeconds(20));
 
         assertThat(cluster.running("web-id")).extracting(Task::getId).containsExactly(stays.getId());
+    }
+
+    @Test
+    void rollbackMovesAKeptTaskThatNoLongerMeetsItsOriginalConstraints() {
+        start(1, config());
+        cluster.update("web-id", spec -> {
+            constrain(spec, "node.labels.zone!=b");
+            spec.getTaskBuilder().getContainerBuilder().setImage("nginx:2");
+        });
+        cluster.advance(Duration.ofSeconds(20));
+        String node = cluster.running("web-id").getFirst().getNodeId();
+        cluster.update("web-id", spec -> spec.getTaskBuilder().clearPlacement());
+        cluster.advance(Duration.ofSeconds(20));
+        cluster.node(node, each -> each.getSpecBuilder().getAnnotationsBuilder().putLabels("zone", "b"));
+
+        rollBack();
+        cluster.advance(Duration.ofSeconds(20));
+
+        assertThat(cluster.running("web-id"))
+                .hasSize(1)
+                .noneMatch(task -> task.getNodeId().equals(node));
+    }
+
+    private void rollBack() {
+        boolean done = cluster.attempt(Command.newBuilder()
+                .setUpdateService(UpdateServiceRequest.newBuilder()
+                        .setServiceId("web-id")
+                        .setServiceVersion(cluster.service("web-id").getMeta().getVersion())
+                        .setRollback(UpdateServiceRequest.Rollback.PREVIOUS)));
+        assertThat(done).isTrue();
     }
 
     private static void constrain(ServiceSpec.Builder spec, String constraint) {

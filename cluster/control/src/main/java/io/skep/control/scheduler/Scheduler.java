@@ -550,7 +550,14 @@ public final class Scheduler implements Loop {
     private boolean placeWithVolumes(
             Transaction transaction, Instant now, PendingGroup waitingTasks, NodeFilters filters, SlotCounts counts) {
         waitingTasks.explained = null;
+        // Tasks that have no choice of node go first, so that the others spread around them.
+        List<Task> ordered = new ArrayList<>();
+        List<Task> free = new ArrayList<>();
         for (Task task : waitingTasks.tasks.values()) {
+            (VolumePlacement.of(transaction.state(), task).ownerId().isEmpty() ? free : ordered).add(task);
+        }
+        ordered.addAll(free);
+        for (Task task : ordered) {
             if (transaction.isFull()) {
                 return false;
             }

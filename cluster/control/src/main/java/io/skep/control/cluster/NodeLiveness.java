@@ -102,7 +102,7 @@ public final class NodeLiveness implements Loop {
     /** For each node that is not down: the last word of each manager that has one. */
     private final Map<String, Map<String, Lease>> leases = new HashMap<>();
 
-    /** Nodes whose tasks are not given up yet; the one that is down longest comes first. */
+    /** Nodes that are down, with the start of their orphan timer; the earliest comes first. */
     private final Map<String, Instant> downSince = new LinkedHashMap<>();
 
     /** For each node that is not down and that this leader has heard from: its last registration or first report. */
@@ -249,8 +249,11 @@ public final class NodeLiveness implements Loop {
             if (now.isBefore(longest.getValue().plus(ORPHANED_AFTER))) {
                 return;
             }
-            downSince.remove(longest.getKey());
-            orphanTasks(transaction, longest.getKey(), now);
+            String id = longest.getKey();
+            // The timer restarts, as it would with a new leader.
+            downSince.remove(id);
+            downSince.put(id, now);
+            orphanTasks(transaction, id, now);
         }
     }
 

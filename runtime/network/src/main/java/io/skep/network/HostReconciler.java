@@ -118,8 +118,10 @@ final class HostReconciler implements AutoCloseable {
                 if (requested && pause(SETTLE)) {
                     changed.set(false);
                     long startNanos = System.nanoTime();
-                    boolean found = reconcile(rulesetChanged.getAndSet(false));
-                    var _ = pause(found ? PAUSE : pauseAfter(Duration.ofNanos(System.nanoTime() - startNanos)));
+                    boolean ruleset = rulesetChanged.getAndSet(false);
+                    // A firewall reload has several steps, and the next one must not wait.
+                    boolean urgent = reconcile(ruleset) || ruleset;
+                    var _ = pause(urgent ? PAUSE : pauseAfter(Duration.ofNanos(System.nanoTime() - startNanos)));
                 }
             }
         } catch (InterruptedException e) {

@@ -71,7 +71,7 @@ class OperationLimitTest {
             }
         });
         while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
-            Thread.yield();
+            Thread.onSpinWait();
         }
         return thread;
     }

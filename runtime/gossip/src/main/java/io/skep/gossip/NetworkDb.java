@@ -807,11 +807,15 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Engines drop what they hear too early, and would miss it until the next regular exchange. */
+    /**
+     * Engines drop what they hear too early, and would miss it until the next regular exchange. This asks for no
+     * response: an Engine that responds forgets its own pending request, and its join of a network then blocks for 30
+     * s.
+     */
     private void resendToDockerEngines() {
         for (NetworkDbPeer peer :
                 pick(where(peer -> !peer.node.isSkep() && !sharedNetworks(peer).isEmpty()), AFFIRM_NODES)) {
-            sync(peer, sharedNetworks(peer), true);
+            sync(peer, sharedNetworks(peer), false);
         }
     }
 

@@ -31,7 +31,6 @@ public final class Simulate {
             """;
     private static final int MUTANT_SEEDS = 200;
     private static final int MUTANT_TRIES = 10;
-    private static final long PROGRESS_NANOS = 2_000_000_000L;
 
     private final PrintStream out;
 
@@ -149,47 +148,12 @@ public final class Simulate {
     }
 
     private int many(long start, long count, double minutes, boolean stop) {
-        long begin = System.nanoTime();
-        long end = minutes > 0
-                ? begin + Duration.ofMillis((long) (minutes * 60_000)).toNanos()
-                : Long.MAX_VALUE;
-        long next = begin + PROGRESS_NANOS;
-        long done = 0;
-        long events = 0;
-        double virtual = 0;
-        int failed = 0;
-        for (long seed = start; done < count && System.nanoTime() - end < 0 && !(stop && failed > 0); seed++) {
-            Result result = SimulatedCluster.run(Plan.of(seed), null);
-            done++;
-            events += result.events();
-            virtual += result.nanos() / 1e9;
-            if (result.violation() != null) {
-                failed++;
-                out.printf("%nseed %d: %s%n  replay: bin/simulate --seed %d --trace%n", seed, result.describe(), seed);
-            }
-            long now = System.nanoTime();
-            if (now - next > 0) {
-                next = now + PROGRESS_NANOS;
-                progress(done, count, failed, events, virtual, now - begin, "\r");
-            }
-        }
-        progress(done, done, failed, events, virtual, System.nanoTime() - begin, "\n");
-        return failed == 0 ? 0 : 1;
-    }
-
-    private void progress(long done, long count, int failed, long events, double virtual, long nanos, String lineEnd) {
-        double seconds = nanos / 1e9;
-        out.printf(
-                Locale.ROOT,
-                "%d%s seeds, %d failed; %.1f seeds/s, %.0f events/s, %.0f virtual s/s%s",
-                done,
-                count == Long.MAX_VALUE || count == done ? "" : " of " + count,
-                failed,
-                done / seconds,
-                events / seconds,
-                virtual / seconds,
-                lineEnd);
-        out.flush();
+        Duration limit = Duration.ofMillis(minutes > 0 ? (long) (minutes * 60_000) : Long.MAX_VALUE);
+        SeedBatch batch = new SeedBatch(
+                seed -> SimulatedCluster.run(Plan.of(seed), null),
+                Runtime.getRuntime().availableProcessors(),
+                out);
+        return batch.run(start, count, limit, stop) == 0 ? 0 : 1;
     }
 
     private int shrink(long seed, boolean trace) {

@@ -21,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,8 +43,8 @@ final class HostReconciler implements AutoCloseable {
     private static final Duration SETTLE = Duration.ofMillis(50);
 
     private static final Duration PAUSE = Duration.ofMillis(450);
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
-    private static final int PAUSE_PER_PASS = 4;
+    private static final Duration REST_MAX = Duration.ofSeconds(5);
+    private static final int REST_PER_PASS = 4;
     private static final Duration POLL = Duration.ofMillis(1400);
     private static final Duration BACKOFF_MIN = Duration.ofSeconds(1);
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(30);
@@ -69,6 +70,7 @@ final class HostReconciler implements AutoCloseable {
     private final NetworkNamespace host;
     private final NodeConditions conditions;
     private final Pass pass;
+    private final UnaryOperator<Duration> restAfter;
     private final NetlinkMonitor monitor;
     private final Thread thread = Thread.ofVirtual().name("host-reconciler").unstarted(this::run);
     private final Semaphore wakeUp = new Semaphore(0);
@@ -84,6 +86,15 @@ final class HostReconciler implements AutoCloseable {
 
     /** Collects notifications from now on; nothing is repaired before {@link #start}. */
     HostReconciler(NetworkNamespace host, NodeConditions conditions, Pass pass) throws IOException {
+        this(host, conditions, pass, HostReconciler::restAfter);
+    }
+
+    /**
+     * @param restAfter from the duration of a pass that found nothing, how long only a firewall change starts another
+     */
+    HostReconciler(NetworkNamespace host, NodeConditions conditions, Pass pass, UnaryOperator<Duration> restAfter)
+            throws IOException {
+        this.restAfter = restAfter;
         this.host = host;
         this.conditions = conditions;
         this.pass = pass;
@@ -97,10 +108,8 @@ final class HostReconciler implements AutoCloseable {
     }
 
     private void request(boolean ruleset) {
-        if (ruleset) {
-            rulesetChanged.set(true);
-        }
-        if (!changed.getAndSet(true)) {
+        boolean first = ruleset ? !rulesetChanged.getAndSet(true) : !changed.getAndSet(true);
+        if (first) {
             wakeUp.release();
         }
     }
@@ -108,20 +117,27 @@ final class HostReconciler implements AutoCloseable {
     private void run() {
         try {
             long polledNanos = System.nanoTime();
+            long restedNanos = polledNanos;
             while (closed.getCount() > 0) {
-                boolean requested =
-                        wakeUp.tryAcquire(polledNanos + POLL.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
+                long waitNanos = Math.min(polledNanos + POLL.toNanos() - System.nanoTime(), nanosToPass(restedNanos));
+                var _ = wakeUp.tryAcquire(waitNanos, TimeUnit.NANOSECONDS);
                 if (System.nanoTime() - polledNanos >= POLL.toNanos()) {
                     polledNanos = System.nanoTime();
                     poll();
                 }
-                if (requested && pause(SETTLE)) {
+                if (nanosToPass(restedNanos) <= 0 && pause(SETTLE)) {
                     changed.set(false);
                     long startNanos = System.nanoTime();
                     boolean ruleset = rulesetChanged.getAndSet(false);
                     // A firewall reload has several steps, and the next one must not wait.
                     boolean urgent = reconcile(ruleset) || ruleset;
-                    var _ = pause(urgent ? PAUSE : pauseAfter(Duration.ofNanos(System.nanoTime() - startNanos)));
+                    restedNanos = System.nanoTime();
+                    if (!urgent) {
+                        restedNanos += restAfter
+                                .apply(Duration.ofNanos(restedNanos - startNanos))
+                                .toNanos();
+                    }
+                    var _ = pause(PAUSE);
                 }
             }
         } catch (InterruptedException e) {
@@ -129,9 +145,16 @@ final class HostReconciler implements AutoCloseable {
         }
     }
 
+    private long nanosToPass(long restedNanos) {
+        if (rulesetChanged.get()) {
+            return 0;
+        }
+        return changed.get() ? restedNanos - System.nanoTime() : Long.MAX_VALUE;
+    }
+
     /** Each start and stop of a container causes a pass over all of them, so passes get a fixed share of the time. */
-    private static Duration pauseAfter(Duration pass) {
-        return Duration.ofMillis(Math.clamp(PAUSE_PER_PASS * pass.toMillis(), PAUSE.toMillis(), PAUSE_MAX.toMillis()));
+    private static Duration restAfter(Duration pass) {
+        return Duration.ofMillis(Math.min(REST_PER_PASS * pass.toMillis(), REST_MAX.toMillis()));
     }
 
     /** Returns false when closed meanwhile. */

@@ -22,13 +22,16 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -230,6 +233,23 @@ final class HostReconcilerTest implements ContainerRecords {
         }
         churn.join();
         assertThat(repairs).isEmpty();
+    }
+
+    @Test
+    void firewallChangeEndsTheRestAfterASlowPass() throws Exception {
+        BlockingQueue<Boolean> passes = new LinkedBlockingQueue<>();
+        HostReconciler.Pass pass = (ruleset, due) -> {
+            NetworkDiff differences = networking.reconcileOnce(ruleset, due);
+            passes.add(ruleset);
+            return differences;
+        };
+        try (HostReconciler reconciler = new HostReconciler(host, conditions, pass, _ -> Duration.ofDays(1))) {
+            reconciler.start(false);
+            assertThat(passes.take()).isFalse();
+            sh(host, "ip link add theirs type bridge; nft flush ruleset");
+            assertThat(passes.take()).isTrue();
+        }
+        assertThat(networking.differences(List.of())).isEmpty();
     }
 
     @Test

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * <p>After a restore from a backup, workers have until the cluster's {@code reconnect_until} to find the new manager.
  *
  * <p>The tasks of a node that has been down for {@link #ORPHANED_AFTER} are orphaned. That timer restarts with each new
- * leader.
+ * leader, and does not count a stall or a jump of the leader's clock.
  */
 public final class NodeLiveness implements Loop {
     static final int GRACE_PERIODS = 3;
@@ -232,14 +232,16 @@ public final class NodeLiveness implements Loop {
 
     @Override
     public void act(Transaction transaction, Instant now) {
-        justDown.forEach(id -> downSince.putIfAbsent(id, now));
-        justDown.clear();
-        if (now.isAfter(lastAct.plus(heartbeatPeriod.multipliedBy(STALLED_PERIODS)))) {
+        if (!leases.isEmpty() && now.isAfter(lastAct.plus(heartbeatPeriod.multipliedBy(STALLED_PERIODS)))) {
+            Duration skipped = Duration.between(lastAct, now);
+            downSince.replaceAll((_, since) -> since.plus(skipped));
             Lease granted = newLease(now, GRACE_PERIODS);
             for (Map<String, Lease> known : leases.values()) {
                 known.replaceAll((manager, lease) -> lease.orLater(granted));
             }
         }
+        justDown.forEach(id -> downSince.putIfAbsent(id, now));
+        justDown.clear();
         lastAct = now;
         if (!now.isBefore(nextCheck)) {
             expire(transaction, now);

@@ -289,6 +289,18 @@ class NodeLivenessTest {
     }
 
     @Test
+    void clockJumpOrphansNoTask() {
+        putRunning();
+        report("m1", List.of("w2"), List.of("w1"));
+        world.advance(Duration.ofDays(30));
+        leader.step();
+        leader.advance(Duration.ofHours(23));
+        assertThat(taskState("t")).isEqualTo(TaskState.RUNNING);
+        leader.advance(Duration.ofHours(2));
+        assertThat(taskState("t")).isEqualTo(TaskState.ORPHANED);
+    }
+
+    @Test
     void aNodeThatCameBackKeepsItsTasks() {
         putRunning();
         report("m1", List.of(), List.of("w1"));

@@ -74,7 +74,13 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
                 name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
         Volume kept = staging.install(
                 staged, CreateVolume.newBuilder().setName(keptName).build());
-        claims.exchangeData(existing, generation, Path.of(kept.getMountpoint()));
+        try {
+            claims.exchangeData(existing, generation, Path.of(kept.getMountpoint()));
+        } catch (IOException e) {
+            // It holds the download, although its name says that it holds the replaced data.
+            volumes.get().remove(keptName, true);
+            throw e;
+        }
         DiskSync.fileSystem(Path.of(existing.getMountpoint()));
         return snapshot;
     }

@@ -225,13 +225,11 @@ final class TaskNetworks {
                 .collect(Collectors.toSet());
         lock.lock();
         try {
-            List<ContainerRecord> all =
-                    containers.get().all().stream().map(Container::record).toList();
             for (NetworkRecord network : networks.get().all()) {
                 if (names.contains(network.getName())
                         && network.getScope().equals(Networks.SCOPE_SWARM)
                         && !network.getIngress()
-                        && all.stream().noneMatch(each -> needs(each, network))) {
+                        && containers.get().find(each -> needs(each, network)) == null) {
                     remove(network);
                 }
             }

@@ -176,8 +176,13 @@ public final class Containers {
 
     /** Returns any container with a label of this value, or null. */
     public @Nullable Container withLabel(String label, String value) {
+        return find(record -> value.equals(record.getConfig().getLabelsMap().get(label)));
+    }
+
+    /** Returns any container whose record matches, or null. Unlike {@link #all}, it sorts nothing. */
+    public @Nullable Container find(Predicate<ContainerRecord> matches) {
         for (Container container : byId.values()) {
-            if (value.equals(container.record().getConfig().getLabelsMap().get(label))) {
+            if (matches.test(container.record())) {
                 return container;
             }
         }

@@ -158,6 +158,12 @@ final class EngineController implements TaskController {
     }
 
     @Override
+    public boolean isCleaningUp() {
+        Container known = container;
+        return known != null && known.isCleaningUp();
+    }
+
+    @Override
     public TaskOperation remove() {
         return operation("remove", cancellation -> removeNow());
     }

@@ -34,6 +34,11 @@ public interface TaskController {
     /** Kills the task immediately. */
     TaskOperation terminate();
 
+    /** Returns whether the task has exited and waits for its cleanup, which killing it would not hasten. */
+    default boolean isCleaningUp() {
+        return false;
+    }
+
     /** Removes all resources of the task, which has been stopped as far as possible. */
     TaskOperation remove();
 

@@ -240,6 +240,10 @@ final class ManagedTask {
     }
 
     private void escalate() {
+        if (controller != null && controller.isCleaningUp()) {
+            escalation = manager.schedule(this::escalate, GRACE_MARGIN);
+            return;
+        }
         escalation = null;
         forceKill = true;
         if (active != null && active.step == Step.SHUTDOWN) {

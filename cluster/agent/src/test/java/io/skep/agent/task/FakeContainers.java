@@ -57,11 +57,16 @@ final class FakeContainers {
     private final Map<String, Container> containers = new LinkedHashMap<>();
     private final List<String> calls = new ArrayList<>();
     private Faults faults = Faults.NONE;
+    private boolean cleaningUp;
     private int generation;
 
     FakeContainers(VirtualTime time, long seed) {
         this.time = time;
         this.random = new Random(seed);
+    }
+
+    void cleaningUp(boolean next) {
+        cleaningUp = next;
     }
 
     void faults(Faults next) {
@@ -164,6 +169,11 @@ final class FakeContainers {
         FakeController(FakeExecutor executor, Task task) {
             this.executor = executor;
             this.task = task;
+        }
+
+        @Override
+        public boolean isCleaningUp() {
+            return cleaningUp;
         }
 
         @Override

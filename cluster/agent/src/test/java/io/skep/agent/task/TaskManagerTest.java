@@ -158,6 +158,20 @@ class TaskManagerTest {
     }
 
     @Test
+    void doesNotKillTaskThatWaitsForItsCleanup() {
+        assign(withGrace(task("t", TaskState.RUNNING), 5));
+        time.advance(LONG);
+        containers.faults(new FakeContainers.Faults(0, 0, 0, 100, LONG));
+        containers.cleaningUp(true);
+        assign(withGrace(task("t", TaskState.SHUTDOWN), 5));
+        time.advance(Duration.ofMinutes(2));
+        assertThat(containers.calls()).endsWith("shutdown t");
+        containers.cleaningUp(false);
+        time.advance(Duration.ofSeconds(33));
+        assertThat(containers.calls()).endsWith("terminate t");
+    }
+
+    @Test
     void retriesHungRemoval() {
         assign(task("t", TaskState.RUNNING));
         time.advance(LONG);

@@ -532,6 +532,12 @@ public final class Container implements CommitSource {
         stop(SignalNames.number(requested, SignalNames.TERM), timeout != null ? timeout : stopTimeout());
     }
 
+    /** Returns whether the process has exited, and only the cleanup after it is left. Does not block. */
+    public boolean isCleaningUp() {
+        ContainerRun current = run;
+        return current != null && current.hasExited();
+    }
+
     /** Returns how long the container may take to stop; negative for no limit. */
     public Duration stopTimeout() {
         Config config = record.getConfig();

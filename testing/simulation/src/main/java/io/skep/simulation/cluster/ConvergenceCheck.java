@@ -8,6 +8,7 @@ import io.skep.simulation.invariants.Invariants;
 import io.skep.simulation.invariants.PendingTaskCheck;
 import io.skep.simulation.invariants.RotationRules;
 import io.skep.simulation.invariants.ScheduleRules;
+import io.skep.simulation.invariants.StartOrderRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** Checks that the cluster has converged to its desired state after all faults and operations have ended. */
 final class ConvergenceCheck {
     private final SimulatedCluster world;
+    private final Set<String> waitedForOptional = new HashSet<>();
 
     ConvergenceCheck(SimulatedCluster world) {
         this.world = world;
@@ -53,6 +55,21 @@ final class ConvergenceCheck {
         found = found == null ? RotationRules.missing(state) : found;
         found = found == null ? world.invariants().handovers().missing(state) : found;
         return found == null ? tasks(state) : found;
+    }
+
+    /**
+     * Returns whether a service is seen waiting for an optional dependency for the first time. Such a wait lasts a
+     * minute, and along a chain of dependencies one follows another.
+     */
+    boolean beganOptionalWait() {
+        ClusterState state = world.invariants().state();
+        boolean began = false;
+        for (Service service : state.services().values()) {
+            if (service.getOrdered() && StartOrderRules.awaitsOptional(state, service)) {
+                began |= waitedForOptional.add(service.getId());
+            }
+        }
+        return began;
     }
 
     /** Returns the tasks that have not terminated, including those that are stopping; in a stable cluster they stay. */

@@ -389,6 +389,9 @@ public final class SimulatedCluster {
         while (verdict.first() == null && time.nanos() < end) {
             runUntil(time.nanos() + CONVERGENCE_CHECK_NANOS);
             operators.endSchedules();
+            if (convergence.beganOptionalWait()) {
+                end = time.nanos() + CONVERGENCE_NANOS;
+            }
             String now = convergence.missing();
             if (now == null) {
                 Set<String> tasks = convergence.liveTasks();

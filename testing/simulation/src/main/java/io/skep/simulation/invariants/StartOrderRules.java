@@ -70,6 +70,15 @@ public final class StartOrderRules {
         return false;
     }
 
+    /** Returns whether a task that is due is held although the required dependencies of its service are met. */
+    public static boolean awaitsOptional(ClusterState state, Service service) {
+        return state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> task.getHeld()
+                                && TaskPredicates.isLive(task)
+                                && task.getDesiredState() != TaskState.READY)
+                && !isBlocked(state, service, _ -> true);
+    }
+
     static List<String> entries(Service service) {
         String label = service.getSpec().getAnnotations().getLabelsOrDefault("io.skep.depends-on", "");
         return label.isEmpty() ? List.of() : Arrays.asList(label.split(",", -1));

@@ -166,6 +166,10 @@ public final class TaskReaper implements Loop {
     private void trimRuns(Transaction transaction, Service job, SlotKey key, long limit) {
         Map<Long, List<Task>> runs = new TreeMap<>();
         for (Task task : slots.tasks(transaction.state(), key)) {
+            if (task.getDesiredState() == TaskState.REMOVE) {
+                // It goes when it has stopped, and must not displace the task that did the work.
+                continue;
+            }
             if (JobRuns.isKept(job, task)) {
                 runs.computeIfAbsent(task.getJobIteration().getIndex(), _ -> new ArrayList<>())
                         .add(task);

@@ -61,7 +61,7 @@ public final class Invariants {
 
     private static final int PATIENCE_SECONDS = 59;
 
-    private record Running(Task task, String nodeId) {}
+    private record Running(Task task, String nodeId, boolean again) {}
 
     private record Slot(String serviceId, long slot, String nodeId) {}
 
@@ -78,6 +78,7 @@ public final class Invariants {
 
     private final Map<String, String> owners = new HashMap<>();
     private final Set<String> abandoned = new HashSet<>();
+    private final Set<String> started = new HashSet<>();
     private final Set<String> removedTasks = new HashSet<>();
     private final Map<String, UpdateOrder> orders = new HashMap<>();
     private final Set<String> globalServices = new HashSet<>();
@@ -787,7 +788,7 @@ public final class Invariants {
     /** Records and checks the start of a container. */
     public void onContainerStart(String nodeId, Task task) {
         trace.log("starts", nodeId, () -> describe(task));
-        running.put(task.getId(), new Running(task, nodeId));
+        running.put(task.getId(), new Running(task, nodeId, !started.add(task.getId())));
         volumes.onContainerStart(task);
         networks.starts(task, abandoned);
         if (state.services().get(task.getServiceId()) == null || abandoned.contains(task.getId())) {
@@ -800,6 +801,7 @@ public final class Invariants {
             if (known != null
                     && !abandoned.contains(known.getId())
                     && !handovers.isExtra(known)
+                    && !(each.again() && isReportedEnded(known.getId()))
                     && slotOf(known).equals(slot)
                     && counts(known)) {
                 count++;
@@ -815,10 +817,19 @@ public final class Invariants {
      * it, whatever tasks of an older version of the service are about to do.
      */
     public void onMissingDependency(String nodeId, Task task, String dependency) {
-        if (needed(task).contains(dependency)) {
+        if (needed(task).contains(dependency) && !isReportedEnded(task.getId())) {
             throw verdict.violation(
                     SECRETS, nodeId + " did not receive " + dependency + ", which " + task.getId() + " needs");
         }
+    }
+
+    /**
+     * Returns whether the state has the end of a task. A node that keeps no state starts it again if it reported the end
+     * before its restart, and that report is committed only afterwards.
+     */
+    private boolean isReportedEnded(String taskId) {
+        Task known = state.tasks().get(taskId);
+        return known == null || TaskPredicates.isTerminal(known);
     }
 
     public void onContainerExit(String nodeId, String taskId) {

@@ -153,8 +153,7 @@ final class ServiceRules {
             past.completed &= TaskPredicates.isJob(service);
             return;
         }
-        if (HandoverRules.takesOver(commit.after(), service, made)
-                && !HandoverRules.takesOver(commit.before(), service, made)) {
+        if (beginsMove(commit, service, made) || isWithdrawnAtOnce(commit, service, made)) {
             // The first replacement of a task that moves is no restart.
             return;
         }
@@ -181,6 +180,24 @@ final class ServiceRules {
                             + ended + " tasks ended" + (past.completed ? " and it completed" : "")
                             + "; restart condition " + condition + ", max attempts " + policy.getMaxAttempts());
         }
+    }
+
+    /** Whether another task of the slot has just begun to move. An earlier move may have ended in the same step. */
+    private static boolean beginsMove(Commit commit, Service service, Task made) {
+        return TaskPredicates.inSlot(commit.after(), service, made).stream().anyMatch(task -> {
+            Task before = commit.before().tasks().get(task.getId());
+            return before != null
+                    && task.hasHandover()
+                    && TaskPredicates.isWanted(task)
+                    && !task.getHandover().equals(before.getHandover());
+        });
+    }
+
+    /** Whether a new task is that of a move which began and was aborted in one step. */
+    private static boolean isWithdrawnAtOnce(Commit commit, Service service, Task made) {
+        return made.getDesiredState() == TaskState.SHUTDOWN
+                && TaskPredicates.inSlot(commit.after(), service, made).stream()
+                        .anyMatch(task -> TaskPredicates.isLive(task) && TaskPredicates.is(task, TaskState.RUNNING));
     }
 
     /** Whether tasks of a service are begun to get an earlier version back, whatever became of those before. */

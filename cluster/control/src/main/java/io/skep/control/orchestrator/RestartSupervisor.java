@@ -146,7 +146,7 @@ public final class RestartSupervisor implements Loop {
         }
     }
 
-    /** Returns whether the part of a job that a replacement is to do was done by the task before it after all. */
+    /** Returns whether the slot of a job's task has completed, perhaps through a task that had been given up. */
     private boolean isJobSlotComplete(ClusterState state, Service service, Task task) {
         if (!TaskStates.isJob(service)) {
             return false;
@@ -174,8 +174,10 @@ public final class RestartSupervisor implements Loop {
 
     /** Shuts a task down, and creates its replacement if the slot needs one and the restart policy allows it. */
     void restart(Transaction transaction, Instant now, Service service, Task task) {
-        boolean replace =
-                !hasSubstitute(transaction.state(), service, task) && mayRestart(transaction.state(), service, task);
+        ClusterState state = transaction.state();
+        boolean replace = !hasSubstitute(state, service, task)
+                && !isJobSlotComplete(state, service, task)
+                && mayRestart(state, service, task);
         TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         if (replace) {
             slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.READY);

@@ -45,6 +45,8 @@ final class ServiceRules {
 
         boolean completed;
         boolean tried;
+        /** Whether a task of a global service was stopped for its node, and has no replacement yet. */
+        boolean interrupted;
     }
 
     private final ViolationRecorder verdict;
@@ -114,6 +116,11 @@ final class ServiceRules {
                 past(service, asWanted).tried = true;
             }
         }
+        past.interrupted |= service.getSpec().hasGlobal()
+                && TaskPredicates.isLive(before)
+                && !TaskPredicates.isWanted(after)
+                && !hasEndedByItself(after)
+                && TaskPredicates.inSlot(commit.after(), service, after).stream().noneMatch(TaskPredicates::isWanted);
         if (hasEndedByItself(after)
                 && before != null
                 && before.getStatus().getStateValue() <= TaskState.RUNNING_VALUE
@@ -148,7 +155,8 @@ final class ServiceRules {
             return;
         }
         SlotHistory past = past(service, made);
-        if (standsForAnother(commit, service, made)) {
+        if (past.interrupted || standsForAnother(commit, service, made)) {
+            past.interrupted = false;
             // It continues a task that did not complete, such as the old one beside a start-first task that did.
             past.completed &= TaskPredicates.isJob(service);
             return;

@@ -15,6 +15,7 @@ import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.GlobalJob;
 import io.skep.wire.JobRun;
 import io.skep.wire.JobRun.State;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.ReplicatedJob;
 import io.skep.wire.ReportSessions;
 import io.skep.wire.RestartPolicy.RestartCondition;
@@ -132,6 +133,27 @@ class ScheduleSupervisorTest {
         assertThat(runs()).extracting(JobRun::getState).containsOnly(State.SUCCEEDED);
         assertThat(tasks()).hasSize(2);
         assertThat(FeatureLevel.inUse(cluster.state())).isEqualTo(FeatureLevel.VOLUMES);
+    }
+
+    @Test
+    void failureInACompletedSlotEndsTheRunBeforeTheNextTimeFires() {
+        ServiceSpec.Builder spec = spec();
+        spec.getTaskBuilder().getRestartBuilder().setCondition(RestartCondition.ON_FAILURE);
+        assertThat(tryCreate(spec)).isNull();
+        assertThat(run(false)).isNull();
+        String first = tasks().getFirst().getId();
+        cluster.report(first, TaskState.RUNNING);
+        cluster.setNodeState("a", NodeStatus.State.DOWN);
+        cluster.setNodeState("a", NodeStatus.State.READY);
+        cluster.advanceWithoutAgents(Duration.ofSeconds(1));
+        cluster.report(first, TaskState.COMPLETE);
+        String replacement =
+                cluster.tasks(task -> !task.getId().equals(first)).getFirst().getId();
+
+        cluster.world.advance(MINUTE);
+        cluster.report(replacement, TaskState.FAILED);
+
+        assertThat(runs()).extracting(JobRun::getState).containsExactly(JobRun.State.SUCCEEDED, JobRun.State.RUNNING);
     }
 
     @Test

@@ -824,8 +824,8 @@ public final class Invariants {
     }
 
     /**
-     * Returns whether the state has the end of a task. A node that keeps no state starts it again if it reported the end
-     * before its restart, and that report is committed only afterwards.
+     * Returns whether the state has the end of a task. A node that keeps no state starts it again if it reported the
+     * end before its restart, and that report is committed only afterwards.
      */
     private boolean isReportedEnded(String taskId) {
         Task known = state.tasks().get(taskId);

@@ -120,7 +120,8 @@ final class ServiceRules {
                 && TaskPredicates.isLive(before)
                 && !TaskPredicates.isWanted(after)
                 && !hasEndedByItself(after)
-                && TaskPredicates.inSlot(commit.after(), service, after).stream().noneMatch(TaskPredicates::isWanted);
+                && TaskPredicates.inSlot(commit.after(), service, after).stream()
+                        .noneMatch(TaskPredicates::isWanted);
         if (hasEndedByItself(after)
                 && before != null
                 && before.getStatus().getStateValue() <= TaskState.RUNNING_VALUE

@@ -105,13 +105,15 @@ public final class PlantedBugRunner {
             compile(List.of(bug), folder);
             Process process = java(
                             folder,
-                            List.of("-XX:TieredStopAtLevel=1"),
+                            // One thread, because two bugs are tried at a time.
+                            List.of("-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=1"),
                             main,
                             List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            return process.inputReader(StandardCharsets.UTF_8)
-                    .lines()
+            // Read to the end, because the process needs the folder until it exits.
+            List<String> lines = process.inputReader(StandardCharsets.UTF_8).readAllLines();
+            return lines.stream()
                     .filter(line -> line.contains(STARTS))
                     .findFirst()
                     .orElse("");

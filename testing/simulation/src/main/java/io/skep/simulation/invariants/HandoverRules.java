@@ -162,6 +162,7 @@ public final class HandoverRules {
                 .flatMap(state -> TaskPredicates.inSlot(state, service, task).stream())
                 .anyMatch(other -> !other.getId().equals(task.getId()) && TaskPredicates.is(other, TaskState.RUNNING));
         if (served
+                || VolumePredicates.evict(change, task)
                 || node == null
                 || node.getStatus().getState() == NodeStatus.State.DOWN
                 || !service.getSpec().equals(change.earlier(service).getSpec())) {

@@ -139,6 +139,9 @@ public final class GlobalOrchestrator extends Orchestrator {
                 } else {
                     toUpdate.add(key);
                 }
+            } else {
+                // A paused node gets no new task, but a rollback must still withdraw one that it has.
+                updater.settleLater(key);
             }
         }
         updater.update(transaction.state(), now, service, toUpdate);

@@ -136,6 +136,11 @@ public final class Updater implements Loop {
         servicesToAdvance.add(id);
     }
 
+    /** Has the other tasks of a slot stopped if an up-to-date one runs, without updating the slot. */
+    void settleLater(SlotKey key) {
+        slotsToSettle.add(key);
+    }
+
     private static boolean hasCurrentTask(ClusterState state, Service service, List<Task> tasks) {
         return tasks.stream().anyMatch(task -> isRunnable(task) && !TaskFreshness.isDirty(state, service, task));
     }

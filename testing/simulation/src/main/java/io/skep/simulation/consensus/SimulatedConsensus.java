@@ -271,6 +271,10 @@ public final class SimulatedConsensus implements Consensus {
     }
 
     private void broadcast() {
+        // A sync can depose this leader, which must not then send its log under its successor's term.
+        if (!leads) {
+            return;
+        }
         round++;
         long now = quorum.time().nanos();
         retired.values().removeIf(end -> end < now);

@@ -95,6 +95,13 @@ final class ServiceRules {
         Task before = commit.before().tasks().get(id);
         Task after = commit.after().tasks().get(id);
         Service service = after == null ? null : commit.after().services().get(after.getServiceId());
+        if (after == null && before != null && TaskPredicates.is(before, TaskState.RUNNING)) {
+            // It was removed with its node.
+            Service owner = commit.after().services().get(before.getServiceId());
+            if (owner != null) {
+                countForUpdate(commit, owner, before);
+            }
+        }
         if (after == null || service == null) {
             return;
         }
@@ -108,12 +115,8 @@ final class ServiceRules {
         if (after.getStatus().getStateValue() >= TaskState.RUNNING_VALUE
                 || after.getDesiredStateValue() > TaskState.COMPLETE_VALUE) {
             past.tried = true;
-            if (before != null && !TaskFreshness.isDirty(commit.before(), service, before)) {
-                // One of an older version that asks for the same counts for the update; what follows it is a restart.
-                Task asWanted = before.toBuilder()
-                        .setSpecVersion(service.getSpecVersion())
-                        .build();
-                past(service, asWanted).tried = true;
+            if (before != null) {
+                countForUpdate(commit, service, before);
             }
         }
         past.interrupted |= service.getSpec().hasGlobal()
@@ -130,6 +133,15 @@ final class ServiceRules {
             past.completed |= after.getStatus().getState() == TaskState.COMPLETE
                     && !HandoverRules.takesOver(commit.before(), service, after)
                     && !hasSuccessor(commit, service, after);
+        }
+    }
+
+    /** A task of any version that asks for the same counts for the update; what follows it is a restart. */
+    private void countForUpdate(Commit commit, Service service, Task task) {
+        if (!TaskFreshness.isDirty(commit.before(), service, task)) {
+            Task asWanted =
+                    task.toBuilder().setSpecVersion(service.getSpecVersion()).build();
+            past(service, asWanted).tried = true;
         }
     }
 

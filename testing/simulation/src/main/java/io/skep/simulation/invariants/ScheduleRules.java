@@ -144,8 +144,9 @@ public final class ScheduleRules {
             if (!contains(before, time) && before.getHandled(0).getFirst() < time) {
                 require(job, isOnSchedule(job, time), "handled a time that is not on its schedule");
                 boolean skipped = !label(job, ".overlap").equals("replace")
-                        && ((!isIdle(job) && after.getRunsList().getLast().getSkipped() > 0)
-                                || endedAfterSkipping(before, after));
+                        && after.getRunsCount() > 0
+                        && after.getRunsList().getLast().getSkipped() > 0
+                        && (!isIdle(job) || endedAfterSkipping(before, after));
                 require(
                         job,
                         times.contains(time) || after.getQueued().getSeconds() == time || skipped,
@@ -159,14 +160,11 @@ public final class ScheduleRules {
 
     /** Returns whether the run that was in progress made the job skip a time in the step in which it ended. */
     private static boolean endedAfterSkipping(ScheduleStatus before, ScheduleStatus after) {
+        JobRun last = after.getRunsList().getLast();
         return before.getRunsList().stream()
-                .filter(run -> run.getState() == JobRun.State.RUNNING)
-                .anyMatch(run -> after.getRunsList().stream()
-                        .filter(ended -> ended.getNumber() == run.getNumber())
-                        .findAny()
-                        .map(ended -> run.getSkipped() < ended.getSkipped())
-                        // The queued run has taken its place in the history.
-                        .orElse(before.hasQueued()));
+                .anyMatch(run -> run.getNumber() == last.getNumber()
+                        && run.getState() == JobRun.State.RUNNING
+                        && run.getSkipped() < last.getSkipped());
     }
 
     private void checkResults(CommittedChange change, Service before, Service job) {

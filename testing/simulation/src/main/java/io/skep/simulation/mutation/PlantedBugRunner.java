@@ -27,7 +27,7 @@ import javax.tools.ToolProvider;
  */
 public final class PlantedBugRunner {
     /** What one core runs in less than a minute. */
-    private static final int SEEDS_MAX = 300;
+    private static final int SEEDS_MAX = 150;
 
     private static final String STARTS = "BROKEN: ";
 

@@ -117,9 +117,7 @@ public final class Updater implements Loop {
         Set<SlotKey> inHand = new HashSet<>(run.inHand.values());
         for (SlotKey key : keys) {
             List<Task> tasks = slots.tasks(state, key);
-            // A slot is outdated again if the task that it kept lost its node, or the service got other addresses.
-            boolean done = run.attempted.contains(key) && hasCurrentTask(state, service, tasks);
-            if (!inHand.contains(key) && !done && isDirty(state, service, tasks)) {
+            if (!inHand.contains(key) && !run.isDone(state, service, key, tasks) && isDirty(state, service, tasks)) {
                 run.attempted.remove(key);
                 run.toDo.add(key);
             }
@@ -139,10 +137,6 @@ public final class Updater implements Loop {
     /** Has the other tasks of a slot stopped if an up-to-date one runs, without updating the slot. */
     void settleLater(SlotKey key) {
         slotsToSettle.add(key);
-    }
-
-    private static boolean hasCurrentTask(ClusterState state, Service service, List<Task> tasks) {
-        return tasks.stream().anyMatch(task -> isRunnable(task) && !TaskFreshness.isDirty(state, service, task));
     }
 
     /**
@@ -332,7 +326,9 @@ public final class Updater implements Loop {
         /** In-flight slots, by the ID of the new task. */
         final Map<String, SlotKey> inHand = new LinkedHashMap<>();
 
-        final Set<SlotKey> attempted = new HashSet<>();
+        /** Slots that have had their turn, with the ID of the task that was created or kept in it. */
+        final Map<SlotKey, String> attempted = new HashMap<>();
+
         int slotCount;
 
         @Nullable
@@ -376,6 +372,17 @@ public final class Updater implements Loop {
             return !isPaused(service) && version.equals(service.getSpecVersion());
         }
 
+        /** A slot is outdated again if the task that it kept lost its node, or the service got other addresses. */
+        boolean isDone(ClusterState state, Service service, SlotKey key, List<Task> tasks) {
+            String taskId = attempted.get(key);
+            if (taskId == null) {
+                return false;
+            }
+            Task task = state.tasks().get(taskId);
+            List<Task> deciding = task != null && isRunnable(task) ? List.of(task) : tasks;
+            return deciding.stream().anyMatch(each -> isRunnable(each) && !TaskFreshness.isDirty(state, service, each));
+        }
+
         /** Reads from the state what was done of this update before. */
         void resume(ClusterState state, Instant now, Service service, Collection<SlotKey> keys) {
             UpdateStatus status = service.getUpdateStatus();
@@ -385,7 +392,12 @@ public final class Updater implements Loop {
             Instant startedAt = ProtoTimes.instant(status.getStartedAt());
             for (SlotKey key : keys) {
                 List<Task> tasks = slots.tasks(state, key);
-                Task newest = tasks.isEmpty() ? null : tasks.getLast();
+                Task serving = upToDate(
+                        state,
+                        service,
+                        tasks.stream().filter(Updater::isRunnable).toList());
+                // A task that is newer than an up-to-date one belongs to a move, which is not part of the update.
+                Task newest = serving != null || tasks.isEmpty() ? serving : tasks.getLast();
                 // A task that was told to stop was abandoned, so its slot is still pending. Without task history, a
                 // task that is not running yet may be alone in its slot, like one added by scaling. It counts as
                 // in flight, which errs on the side of the parallelism limit.
@@ -429,7 +441,7 @@ public final class Updater implements Loop {
                 inHand.put(task.getId(), key);
                 return;
             }
-            attempted.add(key);
+            attempted.put(key, task.getId());
             lastDone = lastDone == null || lastDone.isBefore(changedAt) ? changedAt : lastDone;
             if (task.getStatus().getState() == TaskState.RUNNING) {
                 updated.put(task.getId(), changedAt);
@@ -561,7 +573,7 @@ public final class Updater implements Loop {
                     // The task predates this update, or was lost with its node: the slot has not had its attempt yet.
                     toDo.add(key);
                 } else if (key != null) {
-                    done(now, key);
+                    done(now, key, id);
                 }
             }
         }
@@ -573,8 +585,8 @@ public final class Updater implements Loop {
             return service != null && !runnable.isEmpty() && upToDate(state, service, runnable) == null;
         }
 
-        private void done(Instant now, SlotKey key) {
-            attempted.add(key);
+        private void done(Instant now, SlotKey key, String taskId) {
+            attempted.put(key, taskId);
             lastDone = now;
             if (!pause.isZero()) {
                 pausesUntil.add(now.plus(pause));
@@ -606,7 +618,7 @@ public final class Updater implements Loop {
                 stopOthers(transaction, runnable, kept);
             }
             if (runs) {
-                done(now, key);
+                done(now, key, kept.getId());
             } else {
                 inHand.put(kept.getId(), key);
             }
@@ -623,7 +635,7 @@ public final class Updater implements Loop {
                 return false;
             }
             for (SlotKey key : slots.of(service.getId())) {
-                if (slots.size(key) > 1 && !attempted.contains(key)) {
+                if (slots.size(key) > 1 && !attempted.containsKey(key)) {
                     Task made = upToDate(
                             state,
                             service,

@@ -116,7 +116,7 @@ public final class HandoverRules {
         }
     }
 
-    private static Rebalance rebalance(ClusterState state) {
+    static Rebalance rebalance(ClusterState state) {
         Cluster cluster = state.cluster();
         return cluster == null ? Rebalance.getDefaultInstance() : cluster.getRebalance();
     }

@@ -94,15 +94,16 @@ final class ServiceRules {
     private void noteEnd(Commit commit, String id) {
         Task before = commit.before().tasks().get(id);
         Task after = commit.after().tasks().get(id);
-        Service service = after == null ? null : commit.after().services().get(after.getServiceId());
-        if (after == null && before != null && TaskPredicates.is(before, TaskState.RUNNING)) {
-            // It was removed with its node.
-            Service owner = commit.after().services().get(before.getServiceId());
-            if (owner != null) {
-                countForUpdate(commit, owner, before);
-            }
+        Task task = after == null ? before : after;
+        Service service = task == null ? null : commit.after().services().get(task.getServiceId());
+        if (task == null || service == null) {
+            return;
         }
-        if (after == null || service == null) {
+        if (after == null) {
+            if (TaskPredicates.is(task, TaskState.RUNNING)) {
+                // It was removed with its node.
+                countForUpdate(commit, service, task);
+            }
             return;
         }
         SlotHistory past = past(service, after);
@@ -214,9 +215,10 @@ final class ServiceRules {
         });
     }
 
-    /** Whether a new task is that of a move which began and was aborted in one step. */
+    /** Whether a new task is that of a rebalance's move which began and was aborted in one step. */
     private static boolean isWithdrawnAtOnce(Commit commit, Service service, Task made) {
         return made.getDesiredState() == TaskState.SHUTDOWN
+                && !HandoverRules.rebalance(commit.before()).equals(HandoverRules.rebalance(commit.after()))
                 && TaskPredicates.inSlot(commit.after(), service, made).stream()
                         .anyMatch(task -> TaskPredicates.isLive(task) && TaskPredicates.is(task, TaskState.RUNNING));
     }

@@ -518,7 +518,7 @@ final class SimulatedClients {
                     CONFIGURE_BACKUPS,
                     BACK_UP_VOLUME,
                     RESTORE_VOLUME -> VolumeWorkload.command(kind, state, world.volumes(), random);
-            case ROTATE_DATA, REBALANCE -> ChangeWorkload.command(kind, state, random);
+            case ROTATE_DATA, REBALANCE, CROWD_NODE, RELEASE_CROWD -> ChangeWorkload.command(kind, state, random);
             case CHANGE_RULES ->
                 command.setUpdateAccess(AccessWorkload.change(CallerPermissions.access(state), random));
             case CHANGE_CLUSTER -> {

@@ -83,7 +83,11 @@ public record Action(long atNanos, Kind kind, long seed) {
         LOSE_WRITER(0, true),
         /** These two replace other actions in some runs: see {@link ChangeWorkload}. */
         ROTATE_DATA(0),
-        REBALANCE(0);
+        REBALANCE(0),
+        /** Creates a service whose replicas are constrained to one node. */
+        CROWD_NODE(0),
+        /** Removes that constraint, which leaves several moves to the next rebalance. */
+        RELEASE_CROWD(0);
 
         private final int weight;
         private final boolean fault;

@@ -10,6 +10,8 @@ import io.skep.wire.Config;
 import io.skep.wire.NodePolicy;
 import io.skep.wire.RotateData;
 import io.skep.wire.Secret;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateBalance;
 import java.util.List;
 import java.util.Random;
@@ -30,6 +32,9 @@ public final class ChangeWorkload {
     /** Few enough that a rotation often finds an existing version. */
     private static final int CONTENTS = 4;
 
+    private static final String CROWDED_SERVICE = "crowded";
+    private static final long UNEVEN_STEP_NANOS = 2_000_000_000;
+
     private ChangeWorkload() {}
 
     /**
@@ -48,6 +53,16 @@ public final class ChangeWorkload {
         if (!volumes) {
             actions.add(new Action(Plan.BEGIN_NANOS - 500_000_000, Action.Kind.CREATE_SECRET, random.nextLong()));
             actions.add(new Action(Plan.BEGIN_NANOS - 500_000_000, Action.Kind.CREATE_CONFIG, random.nextLong()));
+            addUnevenService(actions, random);
+        }
+    }
+
+    /** Random drains rarely leave a service so uneven that its rebalance takes more than one move. */
+    private static void addUnevenService(List<Action> actions, Random random) {
+        long at = Plan.BEGIN_NANOS - 400_000_000;
+        for (Action.Kind kind : List.of(Action.Kind.CROWD_NODE, Action.Kind.RELEASE_CROWD, Action.Kind.REBALANCE)) {
+            actions.add(new Action(at, kind, random.nextLong()));
+            at += UNEVEN_STEP_NANOS;
         }
     }
 
@@ -65,9 +80,41 @@ public final class ChangeWorkload {
 
     /** Returns the command of an action, or null if there is nothing to act on. */
     public static Command.@Nullable Builder command(Action.Kind kind, ClusterState state, Random random) {
-        return kind == Action.Kind.REBALANCE
-                ? Command.newBuilder().setUpdateBalance(balance(random))
-                : rotation(state, random);
+        return switch (kind) {
+            case REBALANCE -> Command.newBuilder().setUpdateBalance(balance(random));
+            case CROWD_NODE -> crowdNode(random);
+            case RELEASE_CROWD -> releaseCrowd(state);
+            default -> rotation(state, random);
+        };
+    }
+
+    private static Command.Builder crowdNode(Random random) {
+        Command.Builder command = Command.newBuilder();
+        ServiceSpec.Builder spec = command.getCreateServiceBuilder().getSpecBuilder();
+        spec.getAnnotationsBuilder().setName(CROWDED_SERVICE);
+        spec.getReplicatedBuilder().setReplicas(random.nextInt(3, 6));
+        spec.getUpdateBuilder().setParallelism(1).setMonitor(SpecGenerator.seconds(1));
+        spec.getTaskBuilder().getContainerBuilder().setImage(SimulatedImages.GOOD + ":0");
+        spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==w1");
+        return command;
+    }
+
+    private static Command.@Nullable Builder releaseCrowd(ClusterState state) {
+        for (Service service : state.services().values()) {
+            if (service.getSpec().getAnnotations().getName().equals(CROWDED_SERVICE)) {
+                Command.Builder command = Command.newBuilder();
+                command.getUpdateServiceBuilder()
+                        .setServiceId(service.getId())
+                        .setServiceVersion(service.getMeta().getVersion())
+                        .setSpec(service.getSpec())
+                        .getSpecBuilder()
+                        .getTaskBuilder()
+                        .getPlacementBuilder()
+                        .clearConstraints();
+                return command;
+            }
+        }
+        return null;
     }
 
     private static UpdateBalance.Builder balance(Random random) {

@@ -144,9 +144,8 @@ public final class ScheduleRules {
             if (!contains(before, time) && before.getHandled(0).getFirst() < time) {
                 require(job, isOnSchedule(job, time), "handled a time that is not on its schedule");
                 boolean skipped = !label(job, ".overlap").equals("replace")
-                        && after.getRunsCount() > 0
-                        && after.getRunsList().getLast().getSkipped() > 0
-                        && (!isIdle(job) || endedAfterSkipping(before, after));
+                        && ((!isIdle(job) && after.getRunsList().getLast().getSkipped() > 0)
+                                || endedAfterSkipping(before, after, times));
                 require(
                         job,
                         times.contains(time) || after.getQueued().getSeconds() == time || skipped,
@@ -158,13 +157,18 @@ public final class ScheduleRules {
         }
     }
 
-    /** Returns whether the run that was in progress made the job skip a time in the step in which it ended. */
-    private static boolean endedAfterSkipping(ScheduleStatus before, ScheduleStatus after) {
-        JobRun last = after.getRunsList().getLast();
+    /**
+     * Returns whether the run that was in progress made the job skip a time in the step in which it ended. The queued
+     * run may have started in that step too, and displaced it from the history.
+     */
+    private static boolean endedAfterSkipping(ScheduleStatus before, ScheduleStatus after, List<Long> times) {
         return before.getRunsList().stream()
-                .anyMatch(run -> run.getNumber() == last.getNumber()
-                        && run.getState() == JobRun.State.RUNNING
-                        && run.getSkipped() < last.getSkipped());
+                .filter(run -> run.getState() == JobRun.State.RUNNING)
+                .anyMatch(run -> after.getRunsList().stream()
+                        .filter(kept -> kept.getNumber() == run.getNumber())
+                        .findAny()
+                        .map(kept -> kept.getSkipped() > run.getSkipped())
+                        .orElse(times.contains(before.getQueued().getSeconds())));
     }
 
     private void checkResults(CommittedChange change, Service before, Service job) {

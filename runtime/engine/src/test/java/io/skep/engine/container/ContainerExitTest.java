@@ -277,6 +277,17 @@ final class ContainerExitTest {
     }
 
     @Test
+    void isCleaningUpOnlyAfterItsProcessHasExited() throws Exception {
+        Container container = engine.startSleeper(HostConfig.getDefaultInstance());
+        assertThat(container.isCleaningUp()).isFalse();
+        CompletableFuture<Void> ending = engine.hangAtNextDetach();
+        ProcessHandle.of(container.record().getState().getPid()).orElseThrow().destroyForcibly();
+        ending.get(60, TimeUnit.SECONDS);
+        assertThat(container.isCleaningUp()).isTrue();
+        engine.restart();
+    }
+
+    @Test
     void recordsExitWhenCleanupFails() throws Exception {
         Container container = engine.startSleeper(HostConfig.getDefaultInstance());
         engine.failingDetaches.set(2);

@@ -112,7 +112,7 @@ public final class HandoverRules {
                 && change.tasks().values().stream()
                         .flatMap(List::stream)
                         .allMatch(each -> !TaskPredicates.isLive(each.after()))) {
-            change.after().services().values().forEach(service -> checkEven(change.after(), service));
+            change.after().services().values().forEach(service -> checkEven(change, service));
         }
     }
 
@@ -183,8 +183,16 @@ public final class HandoverRules {
         }
     }
 
-    /** Checks a service that is at rest and that nothing ties to its nodes. */
-    private void checkEven(ClusterState state, Service service) {
+    /** A command that follows the end of the rebalance in the same step may make the cluster uneven. */
+    private void checkEven(CommittedChange change, Service service) {
+        String missed = missedMove(change.after(), service);
+        if (missed != null && missedMove(change.before(), change.earlier(service)) != null) {
+            throw verdict.violation(REBALANCE, missed);
+        }
+    }
+
+    /** Describes a move that would even out a service that is at rest and that nothing ties to its nodes. */
+    private static @Nullable String missedMove(ClusterState state, Service service) {
         List<Task> live = state.tasksOfService(service.getId()).stream()
                 .filter(TaskPredicates::isLive)
                 .toList();
@@ -201,7 +209,7 @@ public final class HandoverRules {
                                 && isRestarted(task)
                                 && task.getSpec().equals(spec.getTask())
                                 && !TaskPredicates.isOutdated(state, service, task))) {
-            return;
+            return null;
         }
         for (Task task : live) {
             Node source = state.nodes().get(task.getNodeId());
@@ -212,15 +220,14 @@ public final class HandoverRules {
                 long ofService = count(live, source) - count(live, node);
                 long all = count(state.tasks().values(), source)
                         - count(state.tasks().values(), node);
-                require(
-                        !(ofService > 1 || (ofService == 1 && all > 1))
-                                || !PendingTaskCheck.canRun(state, node, task)
-                                || isReservedForPendingTask(state, node),
-                        REBALANCE,
-                        task,
-                        "stays although " + node.getId() + " has fewer tasks");
+                if ((ofService > 1 || (ofService == 1 && all > 1))
+                        && PendingTaskCheck.canRun(state, node, task)
+                        && !isReservedForPendingTask(state, node)) {
+                    return Invariants.describe(task) + " stays although " + node.getId() + " has fewer tasks";
+                }
             }
         }
+        return null;
     }
 
     /** A move leaves a node the resources of a global task that waits for it. */

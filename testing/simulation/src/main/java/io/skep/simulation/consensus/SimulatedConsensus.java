@@ -495,7 +495,12 @@ public final class SimulatedConsensus implements Consensus {
         }
         afterSync(match, () -> {
             quorum.reached(Moment.REPLICATED);
-            reply(leader, match, true, match, ofRound);
+            if (disk.term == term) {
+                reply(leader, match, true, match, ofRound);
+            } else {
+                // The sender was just deposed. If it leads again, this is no answer to a message of its new term.
+                reply(leader, 0, false, 0, 0);
+            }
         });
     }
 

@@ -60,6 +60,8 @@ public final class VolumeDrainer implements Loop {
         if (node != null) {
             urgent |= VolumeGroup.isDrained(node.after()) ? drained.add(node.id()) : drained.remove(node.id());
         }
+        // A drain's move may end after the drain, for example when its node is removed.
+        stale |= event.after() instanceof VolumeRecord volume && hasOutlivedItsDrain(volume);
         if (!drained.isEmpty() && state.volumes().size() > 0) {
             stale |= switch (event.object()) {
                 case Node _ -> node != null && Nodes.affectsPlacement(node);
@@ -69,6 +71,11 @@ public final class VolumeDrainer implements Loop {
                 default -> event.kind() == Kind.SERVICE;
             };
         }
+    }
+
+    private boolean hasOutlivedItsDrain(VolumeRecord volume) {
+        VolumeMove move = volume.getMove();
+        return move.getDraining() && !VolumeRecords.isMoving(volume) && !drained.contains(move.getSourceId());
     }
 
     @Override
@@ -92,7 +99,7 @@ public final class VolumeDrainer implements Loop {
             VolumeMove move = volume.getMove();
             if (VolumeRecords.isMoving(volume)) {
                 incoming.merge(move.getTargetId(), 1, Integer::sum);
-            } else if (move.getDraining() && !drained.contains(move.getSourceId())) {
+            } else if (hasOutlivedItsDrain(volume)) {
                 VolumeRecord.Builder next = volume.toBuilder();
                 next.getMoveBuilder().clearDraining().clearTasksStay().clearFailedTargetIds();
                 transaction.put(Kind.VOLUME, next.build());

@@ -7,6 +7,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Handover;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.RestartPolicy;
@@ -185,8 +186,8 @@ public final class RestartSupervisor implements Loop {
     }
 
     /**
-     * Returns whether another task takes over the slot: a newer one that a start-first update created, or an older one
-     * that is up to date again after a rollback.
+     * Returns whether another task takes over the slot: a newer one that a start-first update created, an older one
+     * that is up to date again after a rollback, or the one that a rebalance was moving.
      */
     private boolean hasSubstitute(ClusterState state, Service service, Task task) {
         boolean newer = false;
@@ -204,7 +205,8 @@ public final class RestartSupervisor implements Loop {
         return !TaskStates.isJob(service)
                 && !TaskStates.isTerminal(task)
                 && !TaskStates.outlastsDrain(task)
-                && !TaskFreshness.isDirty(state, service, task);
+                && (task.getHandover().getReason() == Handover.Reason.REBALANCE
+                        || !TaskFreshness.isDirty(state, service, task));
     }
 
     /** Returns whether the restart policy allows a replacement of a task that ended, or that must end. */

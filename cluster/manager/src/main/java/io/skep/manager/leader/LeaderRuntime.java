@@ -152,6 +152,7 @@ public final class LeaderRuntime implements AutoCloseable {
     private final InstantSource clock;
     private final Deadline.Ticker ticker;
     private final ScheduledExecutorService control;
+    private final JoinGuard joins = new JoinGuard();
 
     private final Object lock = new Object();
     private final ArrayDeque<PendingCommand> waiting = new ArrayDeque<>();
@@ -253,14 +254,7 @@ public final class LeaderRuntime implements AutoCloseable {
             if (outdated != null) {
                 return CompletableFuture.failedFuture(outdated);
             }
-            // It may be demoted while it joins: when its role changes, it is no member yet.
-            changed = !hasDesiredManagerRole(nodeId)
-                    ? removeAndReject(nodeId)
-                    : consensus
-                            .putMember(nodeId, change.getAddress())
-                            .thenCompose(done -> hasDesiredManagerRole(nodeId)
-                                    ? CompletableFuture.completedFuture(null)
-                                    : removeAndReject(nodeId));
+            changed = join(nodeId, change.getAddress());
         }
         return changed.handle((done, failure) -> {
             Throwable cause = failure == null ? null : Causes.unwrap(failure);
@@ -279,8 +273,26 @@ public final class LeaderRuntime implements AutoCloseable {
         });
     }
 
-    private boolean hasDesiredManagerRole(String nodeId) {
-        Node node = store.state().nodes().get(nodeId);
+    /** Adds a manager to Raft. It may be demoted meanwhile. */
+    private CompletableFuture<Void> join(String nodeId, String address) {
+        ClusterState state = store.state();
+        if (!hasDesiredManagerRole(state, nodeId)) {
+            return removeAndReject(nodeId);
+        }
+        if (!joins.beginJoin(nodeId, state.version())) {
+            return CompletableFuture.failedFuture(
+                    new CommandException(Code.UNAVAILABLE, "the role of node " + nodeId + " is changing; try again"));
+        }
+        return consensus
+                .putMember(nodeId, address)
+                .whenComplete((done, failure) -> joins.endJoin(nodeId))
+                .thenCompose(done -> hasDesiredManagerRole(store.state(), nodeId)
+                        ? CompletableFuture.completedFuture(null)
+                        : removeAndReject(nodeId));
+    }
+
+    private static boolean hasDesiredManagerRole(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
         return node != null && node.getSpec().getDesiredRole() == NodeRole.MANAGER;
     }
 
@@ -346,6 +358,7 @@ public final class LeaderRuntime implements AutoCloseable {
         if (current == null) {
             current = startTerm(agenda.term, nowNanos);
             reign = current;
+            joins.termStarted();
             agenda.everyRole = true;
         }
         if (agenda.everyRole) {
@@ -516,7 +529,7 @@ public final class LeaderRuntime implements AutoCloseable {
 
     private void step(LeaderTerm current, List<PendingCommand> commands, Set<String> roles, Instant now) {
         Transaction transaction = new Transaction(current.head, now);
-        roles.forEach(nodeId -> changeRole(transaction, nodeId));
+        roles.forEach(nodeId -> changeRole(transaction, current.head.version(), nodeId));
         List<Command> asked = new ArrayList<>(commands.size());
         commands.forEach(pending -> asked.add(pending.command()));
         ControlLoop.Step step = current.loop.step(transaction, now, clock.instant(), asked);
@@ -660,19 +673,34 @@ public final class LeaderRuntime implements AutoCloseable {
      * requests Raft membership. A demoted node keeps the role until it has left Raft, so that a worker certificate can
      * never vote.
      */
-    private void changeRole(Transaction transaction, String nodeId) {
+    private void changeRole(Transaction transaction, long headVersion, String nodeId) {
         Node node = transaction.state().nodes().get(nodeId);
         if (node == null) {
             return;
         }
         NodeRole desired = node.getSpec().getDesiredRole();
-        if (desired == NodeRole.MANAGER
-                || consensus.members().stream().noneMatch(each -> each.nodeId().equals(nodeId))) {
-            if (roleDiffers(node)) {
-                transaction.put(Kind.NODE, node.toBuilder().setRole(desired).build());
-            }
+        if (desired == NodeRole.WORKER && isMember(nodeId)) {
+            removeDemoted(nodeId);
             return;
         }
+        if (!roleDiffers(node)) {
+            return;
+        }
+        if (desired == NodeRole.MANAGER || joins.tryDemote(nodeId, headVersion, () -> isMember(nodeId))) {
+            transaction.put(Kind.NODE, node.toBuilder().setRole(desired).build());
+        } else {
+            // Its join is still queued, and can only be undone once it is a member.
+            synchronized (lock) {
+                roleRetryNanos = ticker.nanoTime() + RETRY.toNanos();
+            }
+        }
+    }
+
+    private boolean isMember(String nodeId) {
+        return consensus.members().stream().anyMatch(each -> each.nodeId().equals(nodeId));
+    }
+
+    private void removeDemoted(String nodeId) {
         synchronized (lock) {
             if (!removals.add(nodeId)) {
                 return;

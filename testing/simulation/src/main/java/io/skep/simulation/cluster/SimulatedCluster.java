@@ -386,7 +386,8 @@ public final class SimulatedCluster {
         long restFrom = -1;
         String missing = "";
         Set<String> settled = Set.of();
-        while (verdict.first() == null && time.nanos() < end) {
+        // The time limit is for the start of the stable period.
+        while (verdict.first() == null && (restFrom < 0 ? time.nanos() < end : restFrom <= end)) {
             runUntil(time.nanos() + CONVERGENCE_CHECK_NANOS);
             operators.endSchedules();
             if (convergence.beganOptionalWait()) {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes conntrack entries. NAT rules see only the first packet of a flow, so a flow follows a change of the rules
@@ -73,6 +74,13 @@ public final class Conntrack {
         }
     }
 
+    /**
+     * The requests for an entry that a dump has selected.
+     *
+     * @param lookup reads an unreplied entry again; null for others
+     */
+    private record Selection(int family, @Nullable NetlinkMessage lookup, NetlinkMessage deletion) {}
+
     private Conntrack() {}
 
     /** Deletes the selected entries of a namespace. */
@@ -88,20 +96,25 @@ public final class Conntrack {
         if (isEmpty(netlink)) {
             return;
         }
-        List<NetlinkMessage> deletions = new ArrayList<>();
+        List<Selection> selections = new ArrayList<>();
         NetlinkMessage dump = new NetlinkMessage(GET, Netlink.REQUEST | Netlink.DUMP).netfilter(family, 0);
         // The table may be large, so only the selected entries are kept.
         netlink.exchange(dump, NEW, entry -> {
             int entryFamily = entry.get(entry.position());
-            List<Netlink.Attribute> attributes =
-                    Netlink.attributes(entry.position(entry.position() + NETFILTER_HEADER_BYTES));
-            if (selected.test(flow(entryFamily, attributes))) {
-                deletions.add(deletion(entryFamily, attributes));
+            List<Netlink.Attribute> attributes = attributes(entry);
+            Flow flow = flow(entryFamily, attributes);
+            if (selected.test(flow)) {
+                selections.add(new Selection(
+                        entryFamily,
+                        flow.hasReply() ? null : request(GET, entryFamily, attributes),
+                        request(DELETE, entryFamily, attributes)));
             }
         });
-        for (NetlinkMessage deletion : deletions) {
+        for (Selection selection : selections) {
             try {
-                netlink.execute(deletion, "delete a conntrack entry");
+                if (isStillSelected(netlink, selection, selected)) {
+                    netlink.execute(selection.deletion(), "delete a conntrack entry");
+                }
             } catch (LinuxException e) {
                 if (e.errno() != LinuxException.ENOENT) {
                     throw e;
@@ -110,13 +123,21 @@ public final class Conntrack {
         }
     }
 
+    /** A dump takes longer than a handshake, so an unreplied entry may belong to an established connection by now. */
+    private static boolean isStillSelected(Netlink netlink, Selection selection, Predicate<Flow> selected)
+            throws IOException {
+        NetlinkMessage lookup = selection.lookup();
+        return lookup == null
+                || netlink.request(lookup, NEW).stream()
+                        .anyMatch(entry -> selected.test(flow(selection.family(), attributes(entry))));
+    }
+
     private static boolean isEmpty(Netlink netlink) throws IOException {
         // The response is flagged as one of several, so only the acknowledgement ends it.
         NetlinkMessage request =
                 new NetlinkMessage(GET_STATISTICS, Netlink.REQUEST | Netlink.ACKNOWLEDGE).netfilter(ANY_FAMILY, 0);
         for (ByteBuffer response : netlink.request(request, GET_STATISTICS)) {
-            List<Netlink.Attribute> statistics =
-                    Netlink.attributes(response.position(response.position() + NETFILTER_HEADER_BYTES));
+            List<Netlink.Attribute> statistics = attributes(response);
             if (find(statistics, ENTRY_COUNT).isPresent()) {
                 return number(statistics, ENTRY_COUNT) == 0;
             }
@@ -138,15 +159,23 @@ public final class Conntrack {
                 number(entry, STATUS));
     }
 
-    private static NetlinkMessage deletion(int family, List<Netlink.Attribute> entry) {
-        // Without the tuple the kernel would delete all entries.
-        NetlinkMessage message = new NetlinkMessage(DELETE, Netlink.REQUEST | Netlink.ACKNOWLEDGE)
+    /**
+     * Addresses an entry by its reply tuple, which names the backend. The original tuple would also match a newer
+     * connection from the same client port to another backend.
+     */
+    private static NetlinkMessage request(int type, int family, List<Netlink.Attribute> entry) {
+        // Without a tuple the kernel would delete all entries.
+        NetlinkMessage message = new NetlinkMessage(type, Netlink.REQUEST | Netlink.ACKNOWLEDGE)
                 .netfilter(family, 0)
                 .attribute(
-                        ORIGINAL | NetlinkMessage.NESTED,
-                        find(entry, ORIGINAL).orElseThrow().bytes());
+                        REPLY | NetlinkMessage.NESTED,
+                        find(entry, REPLY).orElseThrow().bytes());
         find(entry, ZONE).ifPresent(zone -> message.attribute(ZONE, zone.bytes()));
         return message;
+    }
+
+    private static List<Netlink.Attribute> attributes(ByteBuffer response) {
+        return Netlink.attributes(response.position(response.position() + NETFILTER_HEADER_BYTES));
     }
 
     private static InetAddress address(List<Netlink.Attribute> attributes, int type) {

@@ -35,6 +35,11 @@ final class LabHost {
         return address;
     }
 
+    /** The address of this machine on the lab's bridge. */
+    String gateway() {
+        return lab.net() + ".254";
+    }
+
     /** Host name, as {@code docker node ls} shows it. */
     String name() {
         return lab.prefix() + number;

@@ -149,7 +149,8 @@ final class ConntrackTest {
     }
 
     private void replaceChain(String table, String chain) throws IOException {
-        String rules = "table ip %1$s\ndelete table ip %1$s\ntable ip %1$s { chain output { %2$s; }; }\n";
-        var _ = NamespaceCommands.run(host, rules.formatted(table, chain), "nft", "-f", "-");
+        String rules = "table ip %1$s\ndelete table ip %1$s\ntable ip %1$s { chain output { %2$s; }; }\n"
+                .formatted(table, chain);
+        var _ = NamespaceCommands.run(host, rules, "nft", "-f", "-");
     }
 }

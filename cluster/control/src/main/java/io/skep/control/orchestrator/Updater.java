@@ -265,11 +265,11 @@ public final class Updater implements Loop {
         return task.getDesiredStateValue() <= TaskState.RUNNING_VALUE;
     }
 
-    /** Returns the one of the tasks to keep: one that is up to date, preferably running, or else the newest such. */
+    /** Returns the runnable task to keep: one that is up to date, preferably running, or else the newest such. */
     private static @Nullable Task upToDate(ClusterState state, Service service, List<Task> tasks) {
         Task best = null;
         for (Task task : tasks) {
-            if (TaskStates.isTerminal(task) || TaskFreshness.isDirty(state, service, task)) {
+            if (!isRunnable(task) || TaskStates.isTerminal(task) || TaskFreshness.isDirty(state, service, task)) {
                 continue;
             }
             if (task.getStatus().getState() == TaskState.RUNNING) {
@@ -392,10 +392,7 @@ public final class Updater implements Loop {
             Instant startedAt = ProtoTimes.instant(status.getStartedAt());
             for (SlotKey key : keys) {
                 List<Task> tasks = slots.tasks(state, key);
-                Task serving = upToDate(
-                        state,
-                        service,
-                        tasks.stream().filter(Updater::isRunnable).toList());
+                Task serving = upToDate(state, service, tasks);
                 // A task that is newer than an up-to-date one belongs to a move, which is not part of the update.
                 Task newest = serving != null || tasks.isEmpty() ? serving : tasks.getLast();
                 // A task that was told to stop was abandoned, so its slot is still pending. Without task history, a
@@ -421,10 +418,7 @@ public final class Updater implements Loop {
             }
             Instant completedAt = ProtoTimes.instant(service.getUpdateStatus().getCompletedAt());
             slots.forEach(state, service.getId(), (key, tasks) -> {
-                Task task = upToDate(
-                        state,
-                        service,
-                        tasks.stream().filter(Updater::isRunnable).toList());
+                Task task = upToDate(state, service, tasks);
                 if (task != null
                         && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE
                         && (toDo.contains(key) || !TaskStates.createdAt(task).isBefore(completedAt))) {
@@ -636,12 +630,7 @@ public final class Updater implements Loop {
             }
             for (SlotKey key : slots.of(service.getId())) {
                 if (slots.size(key) > 1 && !attempted.containsKey(key)) {
-                    Task made = upToDate(
-                            state,
-                            service,
-                            slots.tasks(state, key).stream()
-                                    .filter(Updater::isRunnable)
-                                    .toList());
+                    Task made = upToDate(state, service, slots.tasks(state, key));
                     if (made != null && made.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
                         inHand.put(made.getId(), key);
                     }

@@ -5,7 +5,6 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
 import io.grpc.Deadline;
 import io.skep.control.ControlLoop;
-import io.skep.control.command.FeatureGate;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
@@ -15,27 +14,21 @@ import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus;
 import io.skep.store.Consensus.Leadership;
-import io.skep.store.Consensus.Member;
 import io.skep.store.Consensus.NotLeaderException;
-import io.skep.store.Consensus.RejectedException;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.store.Transaction;
-import io.skep.wire.ChangeManager;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
 import io.skep.wire.LogEntry;
 import io.skep.wire.Node;
-import io.skep.wire.NodeRole;
 import io.skep.wire.ReportTaskStatus.NodeReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -152,12 +145,11 @@ public final class LeaderRuntime implements AutoCloseable {
     private final InstantSource clock;
     private final Deadline.Ticker ticker;
     private final ScheduledExecutorService control;
-    private final JoinGuard joins = new JoinGuard();
+    private final ManagerMembership membership;
 
     private final Object lock = new Object();
     private final ArrayDeque<PendingCommand> waiting = new ArrayDeque<>();
     private final Set<String> roleChanges = new LinkedHashSet<>();
-    private final Set<String> removals = new HashSet<>();
     private @Nullable Long roleRetryNanos;
     private Leadership leadership;
     private int proposals;
@@ -171,8 +163,8 @@ public final class LeaderRuntime implements AutoCloseable {
     private long alarmNanos;
 
     // Confined to the rounds.
-    private @Nullable LeaderTerm reign;
-    private long calmUntilNanos;
+    private @Nullable LeaderTerm activeTerm;
+    private long backoffUntilNanos;
 
     public LeaderRuntime(ManagerEnvironment ports) {
         this.consensus = ports.consensus();
@@ -181,8 +173,9 @@ public final class LeaderRuntime implements AutoCloseable {
         this.clock = ports.clock();
         this.ticker = ports.ticker();
         this.control = ports.control();
+        this.membership = new ManagerMembership(consensus, store, this::checkRole, this::checkRolesLater);
         this.leadership = consensus.leadership();
-        this.calmUntilNanos = ticker.nanoTime();
+        this.backoffUntilNanos = ticker.nanoTime();
     }
 
     /** Called by the consensus when leadership changes. */
@@ -198,7 +191,7 @@ public final class LeaderRuntime implements AutoCloseable {
         Set<String> found = null;
         for (Event<?> event : commit.events()) {
             Event<Node> changed = event.as(Kind.NODE);
-            if (changed != null && changed.after() != null && roleDiffers(changed.after())) {
+            if (changed != null && changed.after() != null && ManagerMembership.roleDiffers(changed.after())) {
                 found = found == null ? new LinkedHashSet<>() : found;
                 found.add(changed.id());
             }
@@ -223,7 +216,7 @@ public final class LeaderRuntime implements AutoCloseable {
             return CompletableFuture.failedFuture(notLeader());
         }
         if (command.hasChangeManager()) {
-            return changeManager(command.getChangeManager());
+            return membership.changeManager(command.getChangeManager());
         }
         CompletableFuture<CommittedResult> answer = new CompletableFuture<>();
         synchronized (lock) {
@@ -239,88 +232,18 @@ public final class LeaderRuntime implements AutoCloseable {
         return answer;
     }
 
-    private CompletableFuture<CommittedResult> changeManager(ChangeManager change) {
-        String nodeId = change.getNodeId();
-        CompletableFuture<Void> changed;
-        if (change.getLeave()) {
-            changed = consensus.removeMember(nodeId);
-        } else {
-            if (change.getAddress().isEmpty()) {
-                return CompletableFuture.failedFuture(new CommandException(
-                        Code.INVALID_ARGUMENT, "manager " + nodeId + " did not provide an advertise address"));
-            }
-            CommandException outdated = FeatureGate.rejectManager(
-                    store.state(), nodeId, Math.max(change.getFeatureLevel(), FeatureLevel.ACCESS_AND_REGISTRY));
-            if (outdated != null) {
-                return CompletableFuture.failedFuture(outdated);
-            }
-            changed = join(nodeId, change.getAddress());
+    private void checkRole(String nodeId) {
+        synchronized (lock) {
+            roleChanges.add(nodeId);
+            wake();
         }
-        return changed.handle((done, failure) -> {
-            Throwable cause = failure == null ? null : Causes.unwrap(failure);
-            if (cause instanceof RejectedException refused) {
-                throw new CommandException(Code.FAILED_PRECONDITION, String.valueOf(refused.getMessage()));
-            }
-            if (cause instanceof CommandException refusal) {
-                throw refusal;
-            }
-            if (failure != null) {
-                throw new CompletionException(failure);
-            }
-            return new CommittedResult(
-                    CommandResult.newBuilder().setId(nodeId).build(),
-                    store.state().version());
-        });
     }
 
-    /** Adds a manager to Raft. It may be demoted meanwhile. */
-    private CompletableFuture<Void> join(String nodeId, String address) {
-        ClusterState state = store.state();
-        if (!hasDesiredManagerRole(state, nodeId)) {
-            return removeAndReject(nodeId);
+    private void checkRolesLater() {
+        synchronized (lock) {
+            roleRetryNanos = ticker.nanoTime() + RETRY.toNanos();
+            wake();
         }
-        if (!joins.beginJoin(nodeId, state.version())) {
-            return CompletableFuture.failedFuture(
-                    new CommandException(Code.UNAVAILABLE, "the role of node " + nodeId + " is changing; try again"));
-        }
-        return consensus
-                .putMember(nodeId, address)
-                .whenComplete((done, failure) -> joins.endJoin(nodeId))
-                .thenCompose(done -> hasDesiredManagerRole(store.state(), nodeId)
-                        ? CompletableFuture.completedFuture(null)
-                        : removeAndReject(nodeId));
-    }
-
-    private static boolean hasDesiredManagerRole(ClusterState state, String nodeId) {
-        Node node = state.nodes().get(nodeId);
-        return node != null && node.getSpec().getDesiredRole() == NodeRole.MANAGER;
-    }
-
-    /**
-     * Removes a demoted manager from Raft, and only then rejects its request: it deletes its log on rejection, and the
-     * others may need its vote until the removal is committed.
-     */
-    private CompletableFuture<Void> removeAndReject(String nodeId) {
-        return consensus.removeMember(nodeId).handle((done, failure) -> {
-            Throwable cause = failure == null ? null : Causes.unwrap(failure);
-            if (cause instanceof RejectedException) {
-                throw new CommandException(
-                        Code.UNAVAILABLE,
-                        "manager " + nodeId + " is demoted but cannot be removed from the Raft cluster yet: "
-                                + cause.getMessage());
-            }
-            if (cause != null) {
-                throw new CompletionException(cause);
-            }
-            synchronized (lock) {
-                roleChanges.add(nodeId);
-                wake();
-            }
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "node " + nodeId
-                            + " does not have the manager role: promote it, or join it with the manager token");
-        });
     }
 
     /** Schedules a round. Called under the lock. */
@@ -345,28 +268,28 @@ public final class LeaderRuntime implements AutoCloseable {
 
     private void round() {
         long nowNanos = ticker.nanoTime();
-        RoundWork agenda;
+        RoundWork work;
         synchronized (lock) {
             queued = false;
-            agenda = collectWork(nowNanos);
+            work = collectWork(nowNanos);
         }
-        agenda.refused.forEach(pending -> pending.answer().completeExceptionally(notLeader()));
-        if (!agenda.decides) {
+        work.refused.forEach(pending -> pending.answer().completeExceptionally(notLeader()));
+        if (!work.decides) {
             return;
         }
-        LeaderTerm current = reign;
+        LeaderTerm current = activeTerm;
         if (current == null) {
-            current = startTerm(agenda.term, nowNanos);
-            reign = current;
-            joins.termStarted();
-            agenda.everyRole = true;
+            current = startTerm(work.term, nowNanos);
+            activeTerm = current;
+            membership.termStarted();
+            work.everyRole = true;
         }
-        if (agenda.everyRole) {
-            findRoleChanges(current.head, agenda.roles);
+        if (work.everyRole) {
+            membership.findRoleChanges(current.head, work.roles);
         }
         boolean due = current.wakeNanos != null && current.wakeNanos - nowNanos <= 0;
-        if (due || !agenda.commands.isEmpty() || !agenda.roles.isEmpty()) {
-            advance(current, agenda.commands, agenda.roles, nowNanos);
+        if (due || !work.commands.isEmpty() || !work.roles.isEmpty()) {
+            advance(current, work.commands, work.roles, nowNanos);
         }
         synchronized (lock) {
             scheduleNextRound();
@@ -375,47 +298,45 @@ public final class LeaderRuntime implements AutoCloseable {
 
     /** Collects the work for a round. Called under the lock. */
     private RoundWork collectWork(long nowNanos) {
-        RoundWork agenda = new RoundWork(leadership.term());
-        LeaderTerm current = reign;
+        RoundWork work = new RoundWork(leadership.term());
+        LeaderTerm current = activeTerm;
         if (current != null && (failed || !leadership.ready() || leadership.term() != current.term)) {
             current = null;
-            reign = null;
+            activeTerm = null;
         }
         if (closed) {
-            return agenda;
+            return work;
         }
         if (current == null && (!leadership.ready() || proposals > 0)) {
             // This manager cannot run these commands; the callers retry with the leader.
-            agenda.refused.addAll(waiting);
+            work.refused.addAll(waiting);
             waiting.clear();
             // A new leader checks every node.
             roleChanges.clear();
-            return agenda;
+            return work;
         }
-        if (current == null && calmUntilNanos - nowNanos > 0) {
-            wakeAt(calmUntilNanos);
-            return agenda;
+        if (current == null && backoffUntilNanos - nowNanos > 0) {
+            wakeAt(backoffUntilNanos);
+            return work;
         }
         if (proposals >= PROPOSALS_MAX) {
-            return agenda;
+            return work;
         }
-        agenda.decides = true;
+        work.decides = true;
         failed = false;
         int statuses = 0;
-        while (!waiting.isEmpty()
-                && agenda.commands.size() < COMMANDS_PER_STEP_MAX
-                && statuses < STATUSES_PER_STEP_MAX) {
+        while (!waiting.isEmpty() && work.commands.size() < COMMANDS_PER_STEP_MAX && statuses < STATUSES_PER_STEP_MAX) {
             PendingCommand next = waiting.remove();
             statuses += statusCount(next.command());
-            agenda.commands.add(next);
+            work.commands.add(next);
         }
-        agenda.roles.addAll(roleChanges);
+        work.roles.addAll(roleChanges);
         roleChanges.clear();
         if (roleRetryNanos != null && roleRetryNanos - nowNanos <= 0) {
             roleRetryNanos = null;
-            agenda.everyRole = true;
+            work.everyRole = true;
         }
-        return agenda;
+        return work;
     }
 
     /** Returns the number of task statuses in a command. */
@@ -429,13 +350,13 @@ public final class LeaderRuntime implements AutoCloseable {
 
     /** Schedules the next round, now or when it is due. Called under the lock at the end of a round. */
     private void scheduleNextRound() {
-        LeaderTerm current = reign;
+        LeaderTerm current = activeTerm;
         if (closed) {
             return;
         }
         if (current == null) {
             // The outcome of the last proposal, or another leadership, asks for a round as well.
-            wakeAt(calmUntilNanos);
+            wakeAt(backoffUntilNanos);
             return;
         }
         if (proposals >= PROPOSALS_MAX) {
@@ -521,15 +442,21 @@ public final class LeaderRuntime implements AutoCloseable {
             CommandException refusal =
                     new CommandException(Code.UNKNOWN, "the leader failed to run the request: " + Causes.message(e));
             commands.forEach(pending -> pending.answer().completeExceptionally(refusal));
-            reign = null;
+            activeTerm = null;
             // Keeps a loop that fails at once from failing at full speed.
-            calmUntilNanos = nowNanos + RETRY.toNanos();
+            backoffUntilNanos = nowNanos + RETRY.toNanos();
         }
     }
 
     private void step(LeaderTerm current, List<PendingCommand> commands, Set<String> roles, Instant now) {
         Transaction transaction = new Transaction(current.head, now);
-        roles.forEach(nodeId -> changeRole(transaction, current.head.version(), nodeId));
+        for (String nodeId : roles) {
+            if (!membership.changeRole(transaction, current.head.version(), nodeId)) {
+                synchronized (lock) {
+                    roleRetryNanos = ticker.nanoTime() + RETRY.toNanos();
+                }
+            }
+        }
         List<Command> asked = new ArrayList<>(commands.size());
         commands.forEach(pending -> asked.add(pending.command()));
         ControlLoop.Step step = current.loop.step(transaction, now, clock.instant(), asked);
@@ -647,81 +574,6 @@ public final class LeaderRuntime implements AutoCloseable {
             }
         }
         return fresh.build();
-    }
-
-    private static boolean roleDiffers(Node node) {
-        return node.getRole() != node.getSpec().getDesiredRole();
-    }
-
-    /** Finds the nodes whose role differs from their desired role, and demoted Raft members. */
-    private void findRoleChanges(ClusterState state, Set<String> into) {
-        for (Node node : state.nodes().values()) {
-            if (roleDiffers(node)) {
-                into.add(node.getId());
-            }
-        }
-        for (Member member : consensus.members()) {
-            Node node = state.nodes().get(member.nodeId());
-            if (node != null && node.getSpec().getDesiredRole() == NodeRole.WORKER) {
-                into.add(node.getId());
-            }
-        }
-    }
-
-    /**
-     * Moves a node to its desired role. A promoted node gets the role immediately, renews its certificate and then
-     * requests Raft membership. A demoted node keeps the role until it has left Raft, so that a worker certificate can
-     * never vote.
-     */
-    private void changeRole(Transaction transaction, long headVersion, String nodeId) {
-        Node node = transaction.state().nodes().get(nodeId);
-        if (node == null) {
-            return;
-        }
-        NodeRole desired = node.getSpec().getDesiredRole();
-        if (desired == NodeRole.WORKER && isMember(nodeId)) {
-            removeDemoted(nodeId);
-            return;
-        }
-        if (!roleDiffers(node)) {
-            return;
-        }
-        if (desired == NodeRole.MANAGER || joins.tryDemote(nodeId, headVersion, () -> isMember(nodeId))) {
-            transaction.put(Kind.NODE, node.toBuilder().setRole(desired).build());
-        } else {
-            // Its join is still queued, and can only be undone once it is a member.
-            synchronized (lock) {
-                roleRetryNanos = ticker.nanoTime() + RETRY.toNanos();
-            }
-        }
-    }
-
-    private boolean isMember(String nodeId) {
-        return consensus.members().stream().anyMatch(each -> each.nodeId().equals(nodeId));
-    }
-
-    private void removeDemoted(String nodeId) {
-        synchronized (lock) {
-            if (!removals.add(nodeId)) {
-                return;
-            }
-        }
-        // A demoted leader transfers leadership, and the next leader removes it.
-        var _ = consensus.removeMember(nodeId).whenComplete((done, failure) -> {
-            synchronized (lock) {
-                removals.remove(nodeId);
-                if (failure == null) {
-                    roleChanges.add(nodeId);
-                } else {
-                    LOG.warn(
-                            "leader: failed to remove demoted manager from the Raft cluster, retrying node.id={}: {}",
-                            nodeId,
-                            Causes.message(failure));
-                    roleRetryNanos = ticker.nanoTime() + RETRY.toNanos();
-                }
-                wake();
-            }
-        });
     }
 
     private static @Nullable Long earlier(@Nullable Long a, @Nullable Long b) {

@@ -45,7 +45,7 @@ final class LeakCheck {
     private static final Set<String> EMPTY_AT_REST = Set.of(
             "VersionWatch.waiting",
             "LeaderRuntime.waiting",
-            "LeaderRuntime.removals",
+            "ManagerMembership.removals",
             "LeaderRuntime.roleChanges",
             "StatusReports.reports",
             "StatusReports.offers",

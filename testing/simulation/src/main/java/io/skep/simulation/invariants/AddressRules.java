@@ -15,6 +15,7 @@ import io.skep.wire.TaskState;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -182,7 +183,7 @@ public final class AddressRules {
 
         for (Task task : running) {
             if (!task.getEndpoint().getPortsList().equals(endpoint.getPortsList())
-                    || !task.getEndpoint().getVirtualIpsList().equals(endpoint.getVirtualIpsList())) {
+                    || !virtualIps(task.getEndpoint()).equals(virtualIps(endpoint))) {
                 return "task " + task.getId() + " of " + name + " serves "
                         + task.getEndpoint().getPortsList() + " at "
                         + task.getEndpoint().getVirtualIpsList() + ", and its service " + endpoint.getPortsList()
@@ -197,6 +198,13 @@ public final class AddressRules {
             }
         }
         return null;
+    }
+
+    /** Sorted, because virtual IPs are looked up by network, and a service's order follows its last allocation. */
+    private static List<Endpoint.VirtualIP> virtualIps(Endpoint endpoint) {
+        return endpoint.getVirtualIpsList().stream()
+                .sorted(Comparator.comparing(Endpoint.VirtualIP::getNetworkId))
+                .toList();
     }
 
     /** Returns a network in which a node lacks an address, or has one that it does not need, or null. */

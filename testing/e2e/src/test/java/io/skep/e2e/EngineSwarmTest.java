@@ -286,7 +286,7 @@ class EngineSwarmTest {
     void pullsPrivateImageWithServiceCredentials() throws Exception {
         LabHost manager = lab.add(1);
         try (TokenRegistry closed =
-                new TokenRegistry(Files.createDirectories(lab.state().resolve("closed")), lab.net() + ".254")) {
+                new TokenRegistry(Files.createDirectories(lab.state().resolve("closed")), lab.gateway())) {
             manager.startWithContainers("--insecure-registry", closed.address);
             LabSwarm swarm = new LabSwarm(lab);
             swarm.init(manager);

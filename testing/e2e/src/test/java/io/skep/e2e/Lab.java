@@ -58,6 +58,11 @@ final class Lab implements AutoCloseable {
         return net;
     }
 
+    /** The address of this machine on the lab's bridge. */
+    String gateway() {
+        return net + ".254";
+    }
+
     Path state() {
         return state;
     }

@@ -35,9 +35,8 @@ final class LabHost {
         return address;
     }
 
-    /** The address of this machine on the lab's bridge. */
     String gateway() {
-        return lab.net() + ".254";
+        return lab.gateway();
     }
 
     /** Host name, as {@code docker node ls} shows it. */

@@ -25,7 +25,7 @@ final class LabRegistry implements AutoCloseable {
     }
 
     private LabRegistry(Lab lab, String name, int port, String more) throws IOException {
-        address = lab.net() + ".254:" + port;
+        address = lab.gateway() + ":" + port;
         Files.createDirectories(lab.state());
         Path file = lab.state().resolve(name + ".yml");
         Files.writeString(

@@ -98,7 +98,7 @@ class OverlayTest {
                 "--subnet",
                 lab.net() + ".0/24",
                 "--gateway",
-                lab.net() + ".254",
+                lab.gateway(),
                 "--ip-range",
                 ofLan(host) + "/28",
                 "here"
@@ -156,7 +156,7 @@ class OverlayTest {
                 LabSwarm.SOON,
                 () -> in(first, "shut", "ping -c 1 -W 2 late").contains("bytes from"),
                 () -> in(first, "shut", "nslookup late"));
-        String outside = "ping -c 1 -W 2 " + lab.net() + ".254 2>&1";
+        String outside = "ping -c 1 -W 2 " + lab.gateway() + " 2>&1";
         assertThat(in(first, "shut", outside)).contains("unreachable");
         assertThat(in(second, "one", outside)).contains("bytes from");
         second.docker("network", "disconnect", "inner", "one").expect();

@@ -100,7 +100,7 @@ class PublishedPortsTest {
                         return answers.size() >= REPLICAS;
                     },
                     answers::toString);
-            assertThat(answers).allMatch(answer -> answer.contains(lab.net() + ".254"));
+            assertThat(answers).allMatch(answer -> answer.contains(lab.gateway()));
         }
         for (int i = 0; i < UPDATES; i++) {
             updateUnderLoad(first, "bb:" + (2 - i % 2));

@@ -6,10 +6,12 @@ import io.skep.common.Subnet;
 import io.skep.network.kernel.PortUserLookup;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +32,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 @Tag("privileged")
 final class LanDnsServerTest {
-    private static final InetAddress HERE = Subnet.address("127.0.0.1");
+    /** Not 127.0.0.1, where the connections of other tests take ports at any time. */
+    private static final InetAddress HERE = Subnet.address("127.0.53.1");
+
     private static final byte[] ELSEWHERE = {(byte) 192, 0, 2, 7};
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -40,15 +44,26 @@ final class LanDnsServerTest {
 
     @BeforeEach
     void start() throws IOException {
-        try (DatagramSocket free = new DatagramSocket(0, HERE)) {
-            port = free.getLocalPort();
-        }
+        port = freePort();
         server = new LanDnsServer("home", List.of(), () -> resolvers, executor, port);
         server.setZone(new LanDnsZone(
                 List.of(new LanDnsZone.Node("ant", List.of(Subnet.address("192.168.1.11")), true, true, true)),
                 List.of(),
                 List.of()));
         server.listen(List.of(HERE));
+    }
+
+    /** The server listens only if it gets the port for both TCP and UDP. */
+    private static int freePort() throws IOException {
+        while (true) {
+            try (ServerSocket tcp = new ServerSocket(0, 1, HERE)) {
+                try (DatagramSocket udp = new DatagramSocket(tcp.getLocalPort(), HERE)) {
+                    return udp.getLocalPort();
+                } catch (BindException e) {
+                    // Try another one.
+                }
+            }
+        }
     }
 
     @AfterEach
@@ -173,13 +188,27 @@ final class LanDnsServerTest {
     }
 
     @Test
+    void listensOnlyOnceTcpPortIsFreeToo() throws IOException {
+        server.listen(List.of());
+        try (ServerSocket _ = new ServerSocket(port, 1, HERE)) {
+            server.listen(List.of(HERE));
+            assertThat(PortUserLookup.find("udp", new InetSocketAddress(HERE, port)))
+                    .isEmpty();
+        }
+
+        server.listen(List.of(HERE));
+
+        assertThat(ask("ant.home", DnsQuestion.TYPE_A)).endsWith(192, 168, 1, 11);
+    }
+
+    @Test
     void namesProcessThatUsesPort() throws IOException {
         Optional<String> holder = PortUserLookup.find("udp", new InetSocketAddress(HERE, port));
         assertThat(holder).contains("a container or service on this node that publishes it");
         server.listen(List.of());
         assertThat(PortUserLookup.find("udp", new InetSocketAddress(HERE, port)))
                 .isEmpty();
-        Process other = new ProcessBuilder("busybox", "httpd", "-f", "-p", "127.0.0.1:" + port).start();
+        Process other = new ProcessBuilder("busybox", "httpd", "-f", "-p", HERE.getHostAddress() + ":" + port).start();
         try {
             Optional<String> found = Optional.empty();
             while (found.isEmpty() && other.isAlive()) {

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * trial moves: no task moves twice, and no node both gains and loses tasks of one service. With up to
  * {@value #EXACT_NODES_MAX} available nodes, it then searches for an equally even result that needs fewer moves.
  *
+ * <p>The net moves may deadlock, as when two full nodes swap tasks. The plan is then the first trial moves, and the
+ * next plan continues from there.
+ *
  * <p>A plan has at most {@value #MOVES_MAX} moves. It costs O(tasks + services × nodes), and each trial move O(nodes)
  * for each service on its source.
  */
@@ -115,6 +118,10 @@ public final class RebalancePlanner {
     private final List<Movable> services = new ArrayList<>();
     private final Map<String, Set<Movable>> servicesByNode = new TreeMap<>();
     private final Map<String, String> skipped = new TreeMap<>();
+    /** The trial moves before the first one that builds on another. They can run in this order. */
+    private final List<PlannedMove> firstTrials = new ArrayList<>();
+
+    private boolean firstTrialsEnded;
     private boolean unsettled;
     private int moves;
 
@@ -149,8 +156,14 @@ public final class RebalancePlanner {
             moved |= planner.evenTotals();
             moved = moved || planner.shorten();
         }
+        List<PlannedMove> net = planner.netMoves();
+        boolean deadlocks = MoveDeadlock.isIn(state, net);
         return new RebalancePlan(
-                planner.netMoves(), planner.skipped, totals, planner.moves >= MOVES_MAX, planner.unsettled);
+                deadlocks ? planner.firstTrials : net,
+                planner.skipped,
+                totals,
+                deadlocks || planner.moves >= MOVES_MAX,
+                planner.unsettled);
     }
 
     private void add(Service service) {
@@ -278,6 +291,7 @@ public final class RebalancePlanner {
 
     /** The moves were judged one by one, and may get in each other's way. */
     private boolean applyIfShorter(List<Trial> chain) {
+        firstTrialsEnded = true;
         int before = moves;
         int applied = 0;
         for (Trial move : chain) {
@@ -304,9 +318,14 @@ public final class RebalancePlanner {
 
     private void apply(Trial trial) {
         Movable service = trial.service;
-        moves += service.cost(trial.sourceId, trial.targetId);
+        int cost = service.cost(trial.sourceId, trial.targetId);
+        moves += cost;
         Deque<Task> onSource = Objects.requireNonNull(service.byNode.get(trial.sourceId));
         Task task = onSource.removeLast();
+        firstTrialsEnded |= cost < 1;
+        if (!firstTrialsEnded) {
+            firstTrials.add(new PlannedMove(task, trial.targetId));
+        }
         if (onSource.isEmpty()) {
             service.byNode.remove(trial.sourceId);
             servicesOn(trial.sourceId).remove(service);

@@ -3,6 +3,7 @@ package io.skep.control.balance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.ControlFixtures;
+import io.skep.control.balance.RebalancePlan.PlannedMove;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -11,10 +12,11 @@ import io.skep.wire.Resources;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.IntSummaryStatistics;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -50,46 +52,112 @@ final class RebalancePlannerTest {
         return transaction.commit();
     }
 
-    @Test
-    void leavesANodeTheResourcesOfATaskThatWaitsForIt() {
-        Transaction transaction = new Transaction(state(new int[][] {{2, 0, 0}}), ControlFixtures.START);
-        Resources memory = Resources.newBuilder().setMemoryBytes(1 << 20).build();
-        Service.Builder service =
-                Objects.requireNonNull(
-                        transaction.state().services().values().iterator().next())
-                        .toBuilder();
-        service.getSpecBuilder().getTaskBuilder().getResourcesBuilder().setReservations(memory);
-        transaction.put(Kind.SERVICE, service.build());
-        for (Task task : List.copyOf(transaction.state().tasks().values())) {
-            transaction.put(
-                    Kind.TASK,
-                    task.toBuilder().setSpec(service.getSpec().getTask()).build());
+    /** Returns a state in which each task of service s reserves {@code sizes[s]} of the capacity of its node. */
+    private static ClusterState state(int[][] counts, int[] sizes, int capacity) {
+        ClusterState unlimited = state(counts);
+        Transaction transaction = new Transaction(unlimited, ControlFixtures.START);
+        for (Service each : unlimited.services().values()) {
+            Service.Builder service = each.toBuilder();
+            int size = sizes[Integer.parseInt(each.getSpec().getAnnotations().getName())];
+            service.getSpecBuilder().getTaskBuilder().getResourcesBuilder().setReservations(mebibytes(size));
+            transaction.put(Kind.SERVICE, service.build());
+            for (Task task : unlimited.tasksOfService(each.getId())) {
+                transaction.put(
+                        Kind.TASK,
+                        task.toBuilder().setSpec(service.getSpec().getTask()).build());
+            }
         }
-        for (Node node : List.copyOf(transaction.state().nodes().values())) {
+        for (Node node : unlimited.nodes().values()) {
             Node.Builder small = node.toBuilder();
-            small.getDescriptionBuilder().setResources(memory);
+            small.getDescriptionBuilder().setResources(mebibytes(capacity));
             transaction.put(Kind.NODE, small.build());
         }
+        return transaction.commit();
+    }
+
+    private static Resources mebibytes(long count) {
+        return Resources.newBuilder().setMemoryBytes(count << 20).build();
+    }
+
+    @Test
+    void plansOnlyMovesThatCanRunOnFullNodes() {
+        Random random = new Random(1);
+        int stepwise = 0;
+        for (int run = 0; run < Integer.getInteger("skep.rebalance.runs", 300); run++) {
+            int capacity = 2 + random.nextInt(3);
+            int[] sizes = random.ints(2 + random.nextInt(3), 0, 3).toArray();
+            int[][] counts = new int[sizes.length][3 + random.nextInt(3)];
+            for (int i = 0; i < 20; i++) {
+                int service = random.nextInt(sizes.length);
+                int node = random.nextInt(counts[0].length);
+                counts[service][node] += used(counts, sizes, node) + sizes[service] <= capacity ? 1 : 0;
+            }
+            String name = Arrays.deepToString(counts) + " of sizes " + Arrays.toString(sizes) + " in " + capacity;
+            RebalancePlan plan = RebalancePlanner.plan(state(counts, sizes, capacity), Set.of());
+            stepwise += plan.truncated() ? 1 : 0;
+            for (int plans = 0; !plan.moves().isEmpty(); plans++) {
+                assertThat(plans).as(name).isLessThan(10);
+                assertThat(runWhilePossible(plan, counts, sizes, capacity))
+                        .as(name)
+                        .isEmpty();
+                plan = RebalancePlanner.plan(state(counts, sizes, capacity), Set.of());
+            }
+            assertThat(plan.truncated()).as(name).isFalse();
+        }
+        assertThat(stepwise).isPositive();
+    }
+
+    private static int used(int[][] counts, int[] sizes, int node) {
+        return IntStream.range(0, sizes.length)
+                .map(service -> counts[service][node] * sizes[service])
+                .sum();
+    }
+
+    /** Applies the moves whose targets have the capacity, and returns those that are left. */
+    private static List<PlannedMove> runWhilePossible(RebalancePlan plan, int[][] counts, int[] sizes, int capacity) {
+        List<PlannedMove> left = new ArrayList<>(plan.moves());
+        while (true) {
+            Optional<PlannedMove> next = left.stream()
+                    .filter(move ->
+                            used(counts, sizes, Integer.parseInt(move.targetId())) + sizes[service(move)] <= capacity)
+                    .findFirst();
+            if (next.isEmpty()) {
+                return left;
+            }
+            left.remove(next.get());
+            apply(next.get(), counts);
+        }
+    }
+
+    private static int service(PlannedMove move) {
+        return Integer.parseInt(move.task().getServiceAnnotations().getName());
+    }
+
+    private static void apply(PlannedMove move, int[][] counts) {
+        counts[service(move)][Integer.parseInt(move.task().getNodeId())]--;
+        counts[service(move)][Integer.parseInt(move.targetId())]++;
+    }
+
+    @Test
+    void leavesANodeTheResourcesOfATaskThatWaitsForIt() {
+        ClusterState state = state(new int[][] {{2, 0, 0}}, new int[] {1}, 1);
+        Transaction transaction = new Transaction(state, ControlFixtures.START);
         transaction.put(
                 Kind.TASK,
-                ControlFixtures.task("waiting", service.build(), 0)
+                ControlFixtures.task(
+                                "waiting", state.services().values().iterator().next(), 0)
                         .setServiceId("global")
                         .setNodeId("1")
                         .build());
 
         assertThat(RebalancePlanner.plan(transaction.commit(), Set.of()).moves())
-                .extracting(RebalancePlan.PlannedMove::targetId)
+                .extracting(PlannedMove::targetId)
                 .containsExactly("2");
     }
 
     private static int[][] afterMoves(int[][] counts, RebalancePlan plan) {
         int[][] after = Stream.of(counts).map(int[]::clone).toArray(int[][]::new);
-        for (RebalancePlan.PlannedMove move : plan.moves()) {
-            int[] service =
-                    after[Integer.parseInt(move.task().getServiceAnnotations().getName())];
-            service[Integer.parseInt(move.task().getNodeId())]--;
-            service[Integer.parseInt(move.targetId())]++;
-        }
+        plan.moves().forEach(move -> apply(move, after));
         return after;
     }
 

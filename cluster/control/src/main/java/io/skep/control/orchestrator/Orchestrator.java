@@ -115,7 +115,23 @@ abstract class Orchestrator implements Loop {
     }
 
     /** Takes note of a task that was made or changed. */
-    protected void observeTask(Service service, Task task) {}
+    protected void observeTask(Service service, Task task) {
+        if (TaskStates.isDesired(task)
+                && !TaskStates.isTerminal(task)
+                && !task.getNodeId().isEmpty()) {
+            recheckPlacement(service, task);
+        }
+    }
+
+    /**
+     * Whether a task with older constraints is replaced or adopts the new ones depends on its node, and on the endpoint
+     * and image that it gets as it starts.
+     */
+    protected final void recheckPlacement(Service service, Task task) {
+        if (!task.getSpec().getPlacement().equals(service.getSpec().getTask().getPlacement())) {
+            reconcileSlotLater(service, task);
+        }
+    }
 
     protected final void reconcileLater(String serviceId) {
         servicesToReconcile.add(serviceId);

@@ -105,20 +105,6 @@ public final class ReplicatedOrchestrator extends Orchestrator {
         }
     }
 
-    @Override
-    protected void observeTask(Service service, Task task) {
-        if (task.getStatus().getState() == TaskState.ASSIGNED && TaskStates.isDesired(task)) {
-            recheckPlacement(service, task);
-        }
-    }
-
-    /** Whether a task with older constraints is replaced or takes over the new ones depends on its node. */
-    private void recheckPlacement(Service service, Task task) {
-        if (!task.getSpec().getPlacement().equals(service.getSpec().getTask().getPlacement())) {
-            reconcileLater(service.getId());
-        }
-    }
-
     private void invalidateScaling(String serviceId) {
         ScaleOperation resize = unfinished.get(serviceId);
         if (resize != null) {

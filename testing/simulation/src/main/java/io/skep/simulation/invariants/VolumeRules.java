@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks on the containers that a pinned or shared volume has one writer, and that every task starts on its latest
@@ -78,15 +79,12 @@ final class VolumeRules {
                 histories.put(name, history);
                 giveUp(state, name);
             }
-            VolumeRecord before = change.before().volumes().get(name);
-            if (volume.getJob().getRestore()
-                    && volume.getJob().getPhase() == VolumeJob.Phase.SUCCEEDED
-                    && (before == null || !before.getJob().equals(volume.getJob()))) {
+            VolumeJob restore = succeededRestore(change.before().volumes().get(name), volume);
+            if (restore != null) {
                 giveUp(state, name);
                 History history = histories.get(name);
                 if (history != null) {
-                    history.acknowledged =
-                            volumes.restores.getOrDefault(volume.getJob().getId(), 0L);
+                    history.acknowledged = volumes.restores.getOrDefault(restore.getId(), 0L);
                 }
             }
         });
@@ -100,6 +98,25 @@ final class VolumeRules {
                 adoptedGenerations.put(volume.getName(), volume.getGeneration());
             }
         }
+    }
+
+    /** Returns the restore that a change completes. The same entry may start the next job, which overwrites it. */
+    private @Nullable VolumeJob succeededRestore(@Nullable VolumeRecord before, VolumeRecord after) {
+        VolumeJob job = after.getJob();
+        if (job.getRestore() && job.getPhase() == VolumeJob.Phase.SUCCEEDED) {
+            return before == null || !before.getJob().equals(job) ? job : null;
+        }
+        if (before == null || before.getJob().getId().equals(job.getId())) {
+            return null;
+        }
+        VolumeJob overwritten = before.getJob();
+        return overwritten.getPhase() == VolumeJob.Phase.FINISHING
+                        && volumes.restores.containsKey(overwritten.getId())
+                        && after.getGeneration() > before.getGeneration()
+                        && (SimulatedVolumes.isShared(after.getName())
+                                || after.getNodeId().equals(overwritten.getNodeId()))
+                ? overwritten
+                : null;
     }
 
     private void giveUp(ClusterState state, String name) {

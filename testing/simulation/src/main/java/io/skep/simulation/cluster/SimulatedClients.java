@@ -239,7 +239,7 @@ final class SimulatedClients {
     }
 
     /** Asks a manager as the API does, which refuses at once what its own state does not allow. */
-    private void authorizeAndExecute(SimulatedNode.ManagerProcess manager, Command command, String what) {
+    void authorizeAndExecute(SimulatedNode.ManagerProcess manager, Command command, String what) {
         try {
             CommandAuthorizer.require(manager.store.state(), command);
         } catch (CommandException e) {

@@ -405,6 +405,9 @@ public final class SimulatedCluster {
                     checkIdle();
                     if (mix.farewell && verdict.first() == null) {
                         new NodeLossCheck(this).check();
+                    } else if (Math.floorMod(plan().seed(), 8) == 6 && verdict.first() == null) {
+                        new PendingReasonProbe(this, operators).run();
+                        checkLeaderIdle();
                     }
                     if (gossip != null) {
                         gossip.check();
@@ -429,9 +432,15 @@ public final class SimulatedCluster {
             if (manager != null && verdict.first() == null) {
                 invariants.requireInHistory(board.name(), manager.store.state());
                 new LeakCheck(this).check(board.name(), manager);
-                if (manager.consensus == quorum.leader()) {
-                    new LeakCheck(this).checkMemory(board.name(), manager);
-                }
+            }
+        }
+        checkLeaderIdle();
+    }
+
+    private void checkLeaderIdle() {
+        for (SimulatedNode.ManagerProcess manager : runningManagers()) {
+            if (manager.consensus == quorum.leader() && verdict.first() == null) {
+                new LeakCheck(this).checkMemory(manager.name(), manager);
             }
         }
     }

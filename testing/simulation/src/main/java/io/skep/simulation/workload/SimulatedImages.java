@@ -5,7 +5,7 @@ import java.util.List;
 /** The image names that determine how a simulated container behaves. */
 public final class SimulatedImages {
     /** Starts and keeps running. */
-    static final String GOOD = "good";
+    public static final String GOOD = "good";
     /** Always fails to start. */
     public static final String BAD = "bad";
     /** Fails after a while. */

@@ -31,6 +31,9 @@ final class FailingNodeRules {
     private final ViolationRecorder verdict;
     private final Map<Key, List<Failure>> failures = new HashMap<>();
 
+    /** Counts the tasks that one entry both ended and removed. The scheduler may have seen them fail. */
+    private final Map<Key, Integer> unseenEnds = new HashMap<>();
+
     FailingNodeRules(ViolationRecorder verdict) {
         this.verdict = verdict;
     }
@@ -43,6 +46,10 @@ final class FailingNodeRules {
                         && (each.before() == null || !TaskPredicates.isTerminal(each.before()))) {
                     failures.computeIfAbsent(Key.of(task, task.getNodeId()), key -> new ArrayList<>())
                             .add(new Failure(change.term(), change.at()));
+                } else if (each.after() == null
+                        && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
+                        && !TaskPredicates.isTerminal(task)) {
+                    unseenEnds.merge(Key.of(task, task.getNodeId()), 1, Integer::sum);
                 }
             }
             if (TaskPredicates.isGlobal(service)
@@ -73,7 +80,8 @@ final class FailingNodeRules {
             return;
         }
         for (Node node : change.after().nodes().values()) {
-            if (failures(task, node.getId()).size() < FAILURES_MAX
+            int unseen = unseenEnds.getOrDefault(Key.of(task, node.getId()), 0);
+            if (failures(task, node.getId()).size() + unseen < FAILURES_MAX
                     && PendingTaskCheck.canRun(change.before(), node, task)
                     && PendingTaskCheck.canRun(change.after(), node, task)) {
                 throw verdict.violation(

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +55,10 @@ final class DnsListener implements AutoCloseable {
     private final ExecutorService executor;
     private final Semaphore forwards = new Semaphore(FORWARDS_MAX);
     private final Semaphore connected = new Semaphore(CONNECTIONS_MAX);
+
+    /** One party for each call in progress on a listening socket, and one for {@link #close}. */
+    private final Phaser socketCalls = new Phaser(1);
+
     private volatile boolean closed;
 
     /**
@@ -74,7 +79,7 @@ final class DnsListener implements AutoCloseable {
         ByteBuffer buffer = ByteBuffer.allocate(QUESTION_BYTES_MAX);
         while (!closed) {
             try {
-                InetSocketAddress client = (InetSocketAddress) datagrams.receive(buffer.clear());
+                InetSocketAddress client = (InetSocketAddress) onSocket(() -> datagrams.receive(buffer.clear()));
                 if (client == null || !answers.accepts(client.getAddress())) {
                     continue;
                 }
@@ -106,7 +111,7 @@ final class DnsListener implements AutoCloseable {
     /** Failures are ignored: the client retries. */
     private void send(byte[] answer, InetSocketAddress client) {
         try {
-            datagrams.send(ByteBuffer.wrap(answer), client);
+            var _ = onSocket(() -> datagrams.send(ByteBuffer.wrap(answer), client));
         } catch (IOException e) {
             LOG.debug("dns: failed to send response: {}", e.getMessage());
         }
@@ -133,7 +138,7 @@ final class DnsListener implements AutoCloseable {
     private void serveTcp() {
         while (!closed) {
             try {
-                SocketChannel client = connections.accept();
+                SocketChannel client = onSocket(connections::accept);
                 InetAddress address = client.socket().getInetAddress();
                 if (address == null || !answers.accepts(address) || !connected.tryAcquire()) {
                     client.close();
@@ -174,10 +179,27 @@ final class DnsListener implements AutoCloseable {
         }
     }
 
+    private interface SocketCall<T> {
+        T call() throws IOException;
+    }
+
+    private <T> T onSocket(SocketCall<T> call) throws IOException {
+        socketCalls.register();
+        try {
+            return call.call();
+        } finally {
+            socketCalls.arriveAndDeregister();
+        }
+    }
+
+    /** Releases both ports before it returns. */
     @Override
     public void close() throws IOException {
         closed = true;
         datagrams.close();
         connections.close();
+        // A closed socket stays bound until the last call on it has returned. The threads are not joined, because a
+        // handler may be waiting for a lock of the caller.
+        socketCalls.arriveAndAwaitAdvance();
     }
 }

@@ -188,6 +188,20 @@ final class LanDnsServerTest {
     }
 
     @Test
+    void releasesPortBeforeListenReturns() throws IOException {
+        // Repeated, because a socket outlives its close only while a thread is still blocked on it.
+        for (int i = 0; i < 200; i++) {
+            assertThat(ask("ant.home", DnsQuestion.TYPE_A)).endsWith(192, 168, 1, 11);
+
+            server.listen(List.of());
+
+            new ServerSocket(port, 1, HERE).close();
+            new DatagramSocket(port, HERE).close();
+            server.listen(List.of(HERE));
+        }
+    }
+
+    @Test
     void listensOnlyOnceTcpPortIsFreeToo() throws IOException {
         server.listen(List.of());
         try (ServerSocket _ = new ServerSocket(port, 1, HERE)) {

@@ -38,6 +38,8 @@ class LocalClusterTest {
                             .lines())
                     .hasSize(6)
                     .containsOnly("Ready");
+            // With cgroup v1, a paused container outlives SIGKILL.
+            Shell.run("bash", "-c", export + "; docker pause $(docker ps -q)").expect();
         } finally {
             down = skep("down");
         }

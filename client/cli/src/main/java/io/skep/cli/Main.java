@@ -2,7 +2,11 @@ package io.skep.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -31,39 +35,24 @@ public final class Main implements Runnable {
     }
 
     public static int run(CommandContext terminal, String... arguments) {
-        int code = commandLine(terminal).execute(arguments);
+        int code = commandLine(terminal, arguments).execute(arguments);
         terminal.out().flush();
         terminal.err().flush();
         return code;
     }
 
-    static CommandLine commandLine(CommandContext raw) {
+    /** Returns the command with the subcommands that these arguments need; with all of them for no arguments. */
+    static CommandLine commandLine(CommandContext raw, String... arguments) {
         CommandContext terminal = raw.escaping();
         ErrorReporter failures = new ErrorReporter(raw.environment());
-        return new CommandLine(new Main())
-                .addSubcommand(AccessCommand.commandLine(terminal))
-                .addSubcommand(BackupCommand.commandLine(terminal))
-                .addSubcommand(CertsCommand.commandLine(terminal))
-                .addSubcommand(ClusterCommand.commandLine(raw))
-                .addSubcommand(new CompletionCommand(terminal))
-                .addSubcommand(ConfigCommand.commandLine(terminal))
-                .addSubcommand(new DevicesCommand(terminal))
-                .addSubcommand(new DoctorCommand(terminal))
-                .addSubcommand(JobCommand.commandLine(terminal))
-                .addSubcommand(NetCommand.commandLine(terminal))
-                .addSubcommand(NodeCommand.commandLine(terminal))
-                .addSubcommand(new RebalanceCommand(terminal))
-                .addSubcommand(RegistryCommand.commandLine(terminal))
-                .addSubcommand(new RestoreCommand(terminal))
-                .addSubcommand(SecretCommand.commandLine(terminal))
-                .addSubcommand(new StatusCommand(terminal))
-                .addSubcommand(new TopCommand(raw))
-                .addSubcommand(StackCommand.commandLine(terminal))
-                .addSubcommand(VolumeCommand.commandLine(terminal))
-                .addSubcommand(new WhyCommand(terminal))
-                .addSubcommand(new DashboardCommand(terminal, System.in))
-                .addSubcommand("up", ofScript("Start a local multi-node cluster on this host."))
-                .addSubcommand("down", ofScript("Remove the local cluster and all its data."))
+        Map<String, Supplier<CommandLine>> subcommands = subcommands(raw, terminal);
+        // Reading the annotations of all subcommands would take a quarter of the run time. Completion lists them all.
+        if (arguments.length > 0 && subcommands.containsKey(arguments[0]) && !arguments[0].equals("completion")) {
+            subcommands.keySet().retainAll(Set.of(arguments[0]));
+        }
+        CommandLine skep = new CommandLine(new Main());
+        subcommands.forEach((name, subcommand) -> skep.addSubcommand(name, subcommand.get()));
+        return skep
                 // Only help texts go here, which picocli colours with escape sequences.
                 .setOut(raw.out())
                 .setErr(terminal.err())
@@ -71,6 +60,34 @@ public final class Main implements Runnable {
                 .setExecutionStrategy(failures::execute)
                 .setParameterExceptionHandler(failures::reportUsageError)
                 .setExecutionExceptionHandler(failures::reportFailure);
+    }
+
+    private static Map<String, Supplier<CommandLine>> subcommands(CommandContext raw, CommandContext terminal) {
+        Map<String, Supplier<CommandLine>> all = new LinkedHashMap<>();
+        all.put("access", () -> AccessCommand.commandLine(terminal));
+        all.put("backup", () -> BackupCommand.commandLine(terminal));
+        all.put("certs", () -> CertsCommand.commandLine(terminal));
+        all.put("cluster", () -> ClusterCommand.commandLine(raw));
+        all.put("completion", () -> new CommandLine(new CompletionCommand(terminal)));
+        all.put("config", () -> ConfigCommand.commandLine(terminal));
+        all.put("devices", () -> new CommandLine(new DevicesCommand(terminal)));
+        all.put("doctor", () -> new CommandLine(new DoctorCommand(terminal)));
+        all.put("job", () -> JobCommand.commandLine(terminal));
+        all.put("net", () -> NetCommand.commandLine(terminal));
+        all.put("node", () -> NodeCommand.commandLine(terminal));
+        all.put("rebalance", () -> new CommandLine(new RebalanceCommand(terminal)));
+        all.put("registry", () -> RegistryCommand.commandLine(terminal));
+        all.put("restore", () -> new CommandLine(new RestoreCommand(terminal)));
+        all.put("secret", () -> SecretCommand.commandLine(terminal));
+        all.put("status", () -> new CommandLine(new StatusCommand(terminal)));
+        all.put("top", () -> new CommandLine(new TopCommand(raw)));
+        all.put("stack", () -> StackCommand.commandLine(terminal));
+        all.put("volume", () -> VolumeCommand.commandLine(terminal));
+        all.put("why", () -> new CommandLine(new WhyCommand(terminal)));
+        all.put("dashboard", () -> new CommandLine(new DashboardCommand(terminal, System.in)));
+        all.put("up", () -> ofScript("Start a local multi-node cluster on this host."));
+        all.put("down", () -> ofScript("Remove the local cluster and all its data."));
+        return all;
     }
 
     /** A subcommand that bin/skep implements. It gets here only from the client archive, which lacks the daemon. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * single-board computer whose kernel disables them, and the warnings are tested instead.
  */
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class CgroupV2Test {
     private static final String ONLY_UNIFIED =
             "umount -R /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup; exec \"$@\"";

@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the client archive as a user without privileges, from a path with spaces and through a symbolic link. */
+@Order(Integer.MAX_VALUE)
 class ClientArchiveTest {
     @TempDir
     private static Path directory;

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * expired certificates.
  */
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class ExpiredWorkerTest {
     private final Lab lab = new Lab("expir", "10.62.2");
     private final Instant issued = Instant.now().minus(Duration.ofDays(400));

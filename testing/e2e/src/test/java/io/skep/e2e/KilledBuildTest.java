@@ -9,11 +9,13 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests recovery after the daemon is killed during a RUN step. */
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class KilledBuildTest {
     private final Lab lab = new Lab("kill", "10.87.8");
     private final LabHost host = lab.add(1);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * cleared.
  */
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class NodeConditionsTest {
     private static final String FULL = "is full or nearly full";
     private static final String OVERLAP =

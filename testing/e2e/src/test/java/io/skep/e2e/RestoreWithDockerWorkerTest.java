@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A Docker Engine worker finds a restored manager only at an old address. */
 @Tag("privileged")
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class RestoreWithDockerWorkerTest {
     private final Lab lab = new Lab("restdw", "10.62.78");
     private final LabSwarm swarm = new LabSwarm(lab);

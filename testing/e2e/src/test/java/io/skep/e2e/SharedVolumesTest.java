@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests volumes on a FUSE file system, like GlusterFS, that is mounted after the daemon starts and later disappears.
  */
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class SharedVolumesTest {
     private final Lab lab = new Lab("shvol", "10.62.1");
     private final LabSwarm swarm = new LabSwarm(lab);

@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests volume plugins with {@code rclone serve docker}, whose remote is a local directory. */
 @ExtendWith(FailureDiagnostics.class)
+@Order(Integer.MAX_VALUE)
 class VolumePluginsTest {
     private final Lab lab = new Lab("vplug", "10.62.2");
     private final LabSwarm swarm = new LabSwarm(lab);

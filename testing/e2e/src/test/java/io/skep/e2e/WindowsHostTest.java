@@ -22,12 +22,14 @@ import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the scripts for Windows hosts in the real PowerShell, over the real ssh and against a real dockerd, but on
  * Linux: {@code src/test/data/windows} has stand-ins for the cmdlets that only Windows has.
  */
+@Order(Integer.MAX_VALUE)
 class WindowsHostTest {
     private static final Path PWSH =
             Path.of(System.getProperty("skep.newer.docker")).resolveSibling("powershell/bin/pwsh");

@@ -44,10 +44,9 @@ final class PendingReasonProbe {
         Command.Builder command = Command.newBuilder()
                 .setRequestId("create-" + spec.getAnnotations().getName());
         command.getCreateServiceBuilder().setSpec(spec);
-        for (SimulatedNode.ManagerProcess manager : world.runningManagers()) {
-            if (manager.consensus == world.quorum().leader()) {
-                clients.authorizeAndExecute(manager, command.build(), "CREATE_SERVICE");
-            }
+        SimulatedNode.ManagerProcess leader = world.leader();
+        if (leader != null) {
+            clients.authorizeAndExecute(leader, command.build(), "CREATE_SERVICE");
         }
         world.runUntil(world.time().nanos() + SETTLE_NANOS);
     }

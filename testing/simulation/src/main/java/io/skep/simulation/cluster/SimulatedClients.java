@@ -189,41 +189,36 @@ final class SimulatedClients {
 
     /** Lets the cluster converge: stops each schedule, but only once the leader has caught up with it. */
     void endSchedules() {
-        for (SimulatedNode.ManagerProcess manager : world.runningManagers()) {
-            if (manager.consensus != world.quorum().leader()) {
-                continue;
-            }
-            for (Service job : SpecGenerator.sorted(manager.store.state(), Kind.SERVICE)) {
-                if (ScheduleRules.isFiring(job) && ScheduleRules.hasCaughtUp(job, manager.process.instant())) {
-                    Command.Builder command = update(
-                            job,
-                            spec -> spec.getAnnotationsBuilder()
-                                    .putLabels(StartWorkload.SCHEDULE, StartWorkload.DORMANT));
-                    command.setRequestId("end" + world.time().nanos() + "-" + job.getId());
-                    authorizeAndExecute(manager, command.build(), "END_SCHEDULE");
-                }
+        SimulatedNode.ManagerProcess manager = world.leader();
+        if (manager == null) {
+            return;
+        }
+        for (Service job : SpecGenerator.sorted(manager.store.state(), Kind.SERVICE)) {
+            if (ScheduleRules.isFiring(job) && ScheduleRules.hasCaughtUp(job, manager.process.instant())) {
+                Command.Builder command = update(
+                        job,
+                        spec -> spec.getAnnotationsBuilder().putLabels(StartWorkload.SCHEDULE, StartWorkload.DORMANT));
+                command.setRequestId("end" + world.time().nanos() + "-" + job.getId());
+                authorizeAndExecute(manager, command.build(), "END_SCHEDULE");
             }
         }
     }
 
     /** Makes more requests than the cluster remembers; they change nothing. */
     private void flood() {
-        for (SimulatedNode.ManagerProcess manager : world.runningManagers()) {
-            if (manager.consensus == world.quorum().leader()) {
-                world.trace().log("request", manager.name(), () -> FLOOD_REQUESTS + " requests");
-                Command.Builder command = Command.newBuilder()
-                        .setUpdateAccess(UpdateAccess.newBuilder()
-                                .setGrant(AccessRule.newBuilder()
-                                        .setSubject("nobody")
-                                        .setRole(AccessRule.Role.VIEWER)));
-                manager.process.run(() -> {
-                    for (int i = 0; i < FLOOD_REQUESTS; i++) {
-                        var _ = manager.plane.execute(
-                                command.setRequestId("flood" + i).build());
-                    }
-                });
-            }
+        SimulatedNode.ManagerProcess manager = world.leader();
+        if (manager == null) {
+            return;
         }
+        world.trace().log("request", manager.name(), () -> FLOOD_REQUESTS + " requests");
+        Command.Builder command = Command.newBuilder()
+                .setUpdateAccess(UpdateAccess.newBuilder()
+                        .setGrant(AccessRule.newBuilder().setSubject("nobody").setRole(AccessRule.Role.VIEWER)));
+        manager.process.run(() -> {
+            for (int i = 0; i < FLOOD_REQUESTS; i++) {
+                var _ = manager.plane.execute(command.setRequestId("flood" + i).build());
+            }
+        });
     }
 
     /** Sends more requests at the moment when the access rules change. */

@@ -206,6 +206,14 @@ public final class SimulatedCluster {
         return found;
     }
 
+    /** Returns the running manager that is the leader, if there is one. */
+    SimulatedNode.@Nullable ManagerProcess leader() {
+        return runningManagers().stream()
+                .filter(manager -> manager.consensus == quorum.leader())
+                .findFirst()
+                .orElse(null);
+    }
+
     private Result run() {
         trace.log("mix", "", mix::toString);
         try {
@@ -438,10 +446,9 @@ public final class SimulatedCluster {
     }
 
     private void checkLeaderIdle() {
-        for (SimulatedNode.ManagerProcess manager : runningManagers()) {
-            if (manager.consensus == quorum.leader() && verdict.first() == null) {
-                new LeakCheck(this).checkMemory(manager.name(), manager);
-            }
+        SimulatedNode.ManagerProcess leader = leader();
+        if (leader != null && verdict.first() == null) {
+            new LeakCheck(this).checkMemory(leader.name(), leader);
         }
     }
 

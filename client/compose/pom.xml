@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>linux</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>yaml</artifactId>
     </dependency>
     <dependency>

@@ -92,6 +92,7 @@
               <includes>
                 <include>io/skep/api/ClientRequests*</include>
                 <include>io/skep/api/SocketApi*</include>
+                <include>io/skep/api/TestCertificate*</include>
                 <include>io/skep/api/TokenRegistry*</include>
               </includes>
             </configuration>

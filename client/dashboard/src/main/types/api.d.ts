@@ -145,6 +145,7 @@ declare namespace Api {
   interface Status {
     Node?: string;
     Findings: Finding[];
+    Notices?: Omit<Finding, 'Severity'>[];
     More?: number;
   }
 
@@ -195,6 +196,16 @@ declare namespace Api {
     Location?: string;
     NextRun?: string;
     Warnings?: string[];
+    Mounts?: MountStatus[];
+  }
+
+  interface MountStatus {
+    Service: string;
+    Target: string;
+    Source: string;
+    Status: string;
+    Reason?: string;
+    Hints: Hint[];
   }
 
   interface Snapshot {
@@ -242,6 +253,7 @@ declare namespace Api {
     TimeoutSeconds: number;
     NextRunAt?: string;
     Queued: boolean;
+    Suspended?: boolean;
     Runs: JobRun[];
   }
 

@@ -10,6 +10,7 @@ public final class EngineException extends RuntimeException {
         NOT_MODIFIED,
         FORBIDDEN,
         UNAUTHORIZED,
+        TOO_MANY_REQUESTS,
         NOT_IMPLEMENTED,
         UNAVAILABLE,
         INTERNAL

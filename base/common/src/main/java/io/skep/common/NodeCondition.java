@@ -21,11 +21,14 @@ public record NodeCondition(Type type, String subject, String message, String fi
         DATA_PATH,
         DISK_FULL,
         DISK_PRESSURE,
+        DISK_UNWRITABLE,
         DUPLICATE_IDENTITY,
+        GOSSIP,
         LOCAL_BACKUP,
         MANAGER_FAILED,
         PORT_CONFLICT,
         REPAIR_FAILED,
+        RUNTIME_UNAVAILABLE,
         SHARED_VOLUME_ROOT,
         SUBNET_COLLISION;
 

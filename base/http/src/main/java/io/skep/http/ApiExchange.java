@@ -83,9 +83,11 @@ public final class ApiExchange {
         http.writeOutbound(request.retainedDuplicate());
         try {
             for (ByteBuf part = http.readOutbound(); part != null; part = http.readOutbound()) {
-                byte[] bytes = ByteBufUtil.getBytes(part);
-                part.release();
-                connection.output().write(bytes);
+                try {
+                    part.readBytes(connection.output(), part.readableBytes());
+                } finally {
+                    part.release();
+                }
             }
             connection.output().flush();
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.skep.linux;
 
+import java.lang.foreign.MemorySegment;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
 import javax.crypto.AEADBadTagException;
@@ -23,24 +24,25 @@ public final class AesGcm {
 
     public AesGcm() {
         try {
-            cipher = Cipher.getInstance("AES/GCM/NoPadding");
+            cipher = Cipher.getInstance("AES/GCM/NoPadding", "SunJCE");
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java runtime does not support AES-GCM", e);
         }
     }
 
-    private static Optional<NativeAesGcm> nativeFor(int length, byte[] nonce) {
+    private static Optional<NativeAead> nativeFor(int length, byte[] nonce) {
         if (nonce.length != NONCE_BYTES) {
             throw new IllegalArgumentException("invalid nonce of " + nonce.length + " bytes");
         }
-        return length < NATIVE_BYTES_MIN ? Optional.empty() : NativeAesGcm.LIBRARY;
+        return length < NATIVE_BYTES_MIN ? Optional.empty() : NativeAead.AES_GCM;
     }
 
     /** Writes the ciphertext and then the tag into an array. */
     public void encrypt(SecretKeySpec key, byte[] nonce, byte[] associated, byte[] plain, byte[] out, int outOffset) {
-        Optional<NativeAesGcm> library = nativeFor(plain.length, nonce);
+        Optional<NativeAead> library = nativeFor(plain.length, nonce);
         if (library.isPresent()) {
-            library.get().encrypt(key.getEncoded(), nonce, associated, plain, out, outOffset);
+            MemorySegment sealed = MemorySegment.ofArray(out).asSlice(outOffset);
+            library.get().encrypt(key.getEncoded(), nonce, associated, MemorySegment.ofArray(plain), sealed);
             return;
         }
         try {
@@ -54,9 +56,13 @@ public final class AesGcm {
     /** Returns the plaintext of a ciphertext that ends with its tag, or null if it is not authentic. */
     public byte @Nullable [] decrypt(
             SecretKeySpec key, byte[] nonce, byte[] associated, byte[] in, int offset, int length) {
-        Optional<NativeAesGcm> library = nativeFor(length, nonce);
+        Optional<NativeAead> library = nativeFor(length, nonce);
         if (library.isPresent()) {
-            return library.get().decrypt(key.getEncoded(), nonce, associated, in, offset, length);
+            byte[] plain = new byte[length - TAG_BYTES];
+            MemorySegment sealed = MemorySegment.ofArray(in).asSlice(offset, length);
+            boolean authentic =
+                    library.get().decrypt(key.getEncoded(), nonce, associated, sealed, MemorySegment.ofArray(plain));
+            return authentic ? plain : null;
         }
         try {
             start(Cipher.DECRYPT_MODE, key, nonce, associated);

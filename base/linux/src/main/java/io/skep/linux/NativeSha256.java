@@ -15,7 +15,7 @@ public final class NativeSha256 extends MessageDigest {
     private static final int STATE_BYTES = 128;
 
     private static final int DIGEST_BYTES = 32;
-    private static final Optional<Functions> LIBRARY = Libcrypto.load(library -> new Functions(
+    private static final Optional<Functions> LIBRARY = HostLibrary.libcrypto(library -> new Functions(
             library.findOrThrow("SHA256_Init"),
             library.findOrThrow("SHA256_Update"),
             library.findOrThrow("SHA256_Final")));

@@ -41,6 +41,8 @@ public final class OpenDirectory implements Closeable {
     private static final MemorySegment MKNOD = NativeCall.function("mknod");
     private static final MemorySegment SYMLINKAT = NativeCall.function("symlinkat");
     private static final MemorySegment LINKAT = NativeCall.function("linkat");
+    private static final MemorySegment RENAMEAT2 = NativeCall.function("renameat2");
+    private static final MemorySegment UNLINKAT = NativeCall.function("unlinkat");
     private static final MemorySegment FCHOWNAT = NativeCall.function("fchownat");
     private static final MemorySegment FCHMODAT = NativeCall.function("fchmodat");
     private static final MemorySegment UTIMENSAT = NativeCall.function("utimensat");
@@ -174,6 +176,36 @@ public final class OpenDirectory implements Closeable {
             call.check(
                     call.call(LINKAT, directory.descriptor, call.pointer(existing), descriptor, call.pointer(name), 0),
                     "link");
+        }
+    }
+
+    /** What a rename does with an existing target. The ordinals are the flags of renameat2. */
+    public enum Rename {
+        REPLACE,
+        /** Fails with EEXIST. */
+        CREATE,
+        EXCHANGE
+    }
+
+    /** Moves an entry to a directory of the same file system. */
+    @SuppressWarnings("EnumOrdinal")
+    public void rename(String name, OpenDirectory directory, String target, Rename mode) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            int result = call.call(
+                    RENAMEAT2,
+                    descriptor,
+                    call.pointer(name),
+                    directory.descriptor,
+                    call.pointer(target),
+                    mode.ordinal());
+            call.check(result, "rename");
+        }
+    }
+
+    /** Deletes an entry that is not a directory. */
+    public void unlink(String name) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            call.check(call.call(UNLINKAT, descriptor, call.pointer(name), 0), "unlink");
         }
     }
 

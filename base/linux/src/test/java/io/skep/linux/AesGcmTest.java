@@ -24,9 +24,7 @@ final class AesGcmTest {
 
     @Test
     void agreesWithTheJdkAndRejectsAnyChange() throws GeneralSecurityException {
-        assertThat(NativeAesGcm.LIBRARY)
-                .as("libcrypto, which openssl depends on")
-                .isPresent();
+        assertThat(NativeAead.AES_GCM).as("libcrypto, which openssl depends on").isPresent();
         for (int keyBytes : new int[] {16, 24, 32}) {
             for (int length : new int[] {0, 1, AesGcm.NATIVE_BYTES_MIN - 1, AesGcm.NATIVE_BYTES_MIN, 65_536, 200_001}) {
                 check(new SecretKeySpec(bytes(keyBytes), "AES"), bytes(length % 2 * 24), bytes(length));

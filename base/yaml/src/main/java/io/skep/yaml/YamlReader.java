@@ -31,8 +31,8 @@ import org.snakeyaml.engine.v2.exceptions.ReaderException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * Reads a file with one YAML document, in UTF-8 or in UTF-16 with a byte order mark. The limits on size and depth count
- * an alias as what it stands for, so a caller may walk the result recursively.
+ * Reads a YAML file, in UTF-8 or in UTF-16 with a byte order mark. The limits on size and depth count an alias as what
+ * it stands for, so a caller may walk the result recursively.
  */
 public final class YamlReader {
     public static final int BYTES_MAX = 1 << 20;
@@ -74,11 +74,19 @@ public final class YamlReader {
 
     /** Reads the content of a file, which error messages call {@code file}. */
     public static YamlValue parse(String file, byte[] content) throws YamlException {
-        return parse(file, content, Set.of());
+        List<YamlValue> documents = parse(file, content, Set.of(), false);
+        return documents.isEmpty() ? new YamlValue.Scalar(new YamlPosition(file, 1), "", true) : documents.getFirst();
     }
 
-    /** Also accepts these tags, such as {@code !reset}, on the values of keys. */
-    public static YamlValue parse(String file, byte[] content, Set<String> tags) throws YamlException {
+    /**
+     * Reads all documents that are not empty, and accepts these tags, such as {@code !reset}, on the values of keys.
+     */
+    public static List<YamlValue> parseAll(String file, byte[] content, Set<String> tags) throws YamlException {
+        return parse(file, content, tags, true);
+    }
+
+    private static List<YamlValue> parse(String file, byte[] content, Set<String> tags, boolean several)
+            throws YamlException {
         YamlPosition start = new YamlPosition(file, 1);
         if (content.length > BYTES_MAX) {
             throw start.error("the file exceeds the limit of 1 MiB");
@@ -93,7 +101,7 @@ public final class YamlReader {
             throw start.error("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8");
         }
         try {
-            return new YamlReader(file, text, tags).document();
+            return new YamlReader(file, text, tags).documents(several);
         } catch (MarkedYamlEngineException e) {
             int line = e.getProblemMark().map(mark -> mark.getLine() + 1).orElse(1);
             throw new YamlPosition(file, line).error("invalid YAML: " + e.getProblem() + noBreakSpace(text, line));
@@ -120,19 +128,21 @@ public final class YamlReader {
                 : "; line " + line + " has a no-break space (U+00A0), which is not a space to YAML";
     }
 
-    private YamlValue document() throws YamlException {
-        YamlValue document = new YamlValue.Scalar(new YamlPosition(file, 1), "", true);
+    private List<YamlValue> documents(boolean several) throws YamlException {
+        List<YamlValue> documents = new ArrayList<>();
         while (events.hasNext()) {
             if (events.next() instanceof DocumentStartEvent start) {
                 YamlValue next = value(events.next(), 1);
-                if (document.isNull()) {
-                    document = next;
-                } else if (!next.isNull()) {
+                if (next.isNull()) {
+                    continue;
+                }
+                if (!several && !documents.isEmpty()) {
                     throw position(start).error("the file has a second document; remove the \"---\"");
                 }
+                documents.add(next);
             }
         }
-        return document;
+        return documents;
     }
 
     private YamlValue value(Event event, int depth) throws YamlException {

@@ -39,6 +39,8 @@ final class BackupCommand implements Runnable {
                 .addSubcommand(new ListBackups(terminal))
                 .addSubcommand(new BackupConfigureCommand(terminal))
                 .addSubcommand(new BackupRunCommand(terminal))
+                .addSubcommand(new BackupCancelCommand(terminal))
+                .addSubcommand(new BackupCheckCommand(terminal))
                 .addSubcommand(new BackupStatusCommand(terminal));
     }
 
@@ -131,7 +133,10 @@ final class BackupCommand implements Runnable {
             for (Map<?, ?> each : snapshots.reversed()) {
                 terminal.out()
                         .println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Snapshot") + "  "
-                                + JsonFields.text(each, "Tag").replaceFirst("=", " "));
+                                + JsonFields.text(each, "Tag").replaceFirst("=", " ")
+                                + (each.containsKey("Generation")
+                                        ? ", generation " + JsonFields.text(each, "Generation")
+                                        : ""));
             }
         }
     }

@@ -44,6 +44,13 @@ final class BackupConfigureCommand implements Callable<Integer> {
             description = "A time of day in UTC at which one starts (at first: 03:00)")
     private @Nullable String start;
 
+    @Option(
+            names = "--check-every",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Time between the checks that follow scheduled backups; 0 for none (at first: 168h)")
+    private @Nullable Duration checkInterval;
+
     @Option(names = "--keep-last", paramLabel = "N", description = "Keep the last N backups (at first: 3)")
     private @Nullable Integer keepLast;
 
@@ -77,6 +84,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
         Map<String, Object> request = new HashMap<>();
         put(request, "IntervalSeconds", interval == null ? null : interval.toSeconds());
         put(request, "OffsetSeconds", start == null ? null : secondOfDay(start));
+        put(request, "CheckIntervalSeconds", checkInterval == null ? null : checkInterval.toSeconds());
         put(request, "KeepLast", keepLast);
         put(request, "KeepDaily", keepDaily);
         put(request, "KeepWeekly", keepWeekly);
@@ -88,6 +96,9 @@ final class BackupConfigureCommand implements Callable<Integer> {
         }
         request.put("Disable", disable);
         Map<?, ?> status = daemon.post(BackupCommand.PATH, request);
+        if (Boolean.TRUE.equals(status.get("Created"))) {
+            terminal.out().println("There was no repository at that location, so a new, empty one was created.");
+        }
         BackupStatusCommand.printSettings(terminal, status);
         if (request.containsKey("Repository")) {
             terminal.out().println("Keep the password outside the cluster: nothing can be restored without it.");

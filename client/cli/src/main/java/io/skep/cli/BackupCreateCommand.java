@@ -10,6 +10,7 @@ import io.skep.backup.state.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.PrivateFiles;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.control.model.StackFileTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -81,6 +83,12 @@ final class BackupCreateCommand implements Callable<Integer> {
         PrivateFiles.write(file, AgeFile.encrypt(content, recipients), PrivateFiles.Readers.OWNER);
         terminal.out().println("Wrote " + file + ": " + backup.origin());
         terminal.out().println(BackupContents.counts(backup.state()));
+        Set<StackFileTree> trees = StackFileTree.required(backup.state());
+        if (!trees.isEmpty()) {
+            terminal.out()
+                    .println("The shipped files of " + StackFileTree.stacks(trees) + " are not in this file;"
+                            + " \"skep backup run\" saves them, and \"skep stack deploy\" uploads them again.");
+        }
         if (backup.header().getWithoutQuorum()) {
             terminal.err().println("WARNING: this manager has no quorum; another one may have a newer state");
         }

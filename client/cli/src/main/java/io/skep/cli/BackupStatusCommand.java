@@ -15,8 +15,10 @@ import picocli.CommandLine.Mixin;
 /** {@code skep backup status}: shows the backup settings and the latest results. */
 @Command(
         name = "status",
-        description =
-                "Show the repository, the schedule and the latest results. Exits with 1 if a backup failed or is overdue.",
+        description = {
+            "Show the repository, the schedule, the latest results, and which mounts are backed up.",
+            "Exits with 1 if a backup failed or is overdue."
+        },
         mixinStandardHelpOptions = true)
 final class BackupStatusCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -33,10 +35,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         Map<?, ?> status = daemon.get(BackupCommand.PATH);
         printSettings(terminal, status);
         List<Map<?, ?>> steps = JsonFields.objects(status, "Steps");
-        int width = steps.stream()
-                .mapToInt(step -> JsonFields.text(step, "Name").length())
-                .max()
-                .orElse(1);
+        int width = width(steps, "Name");
         String row = "%-" + width + "s  %-20s  %s";
         if (!steps.isEmpty()) {
             terminal.out().println();
@@ -58,8 +57,52 @@ final class BackupStatusCommand implements Callable<Integer> {
                             succeeded ? JsonFields.text(step, "LastSuccess") : "never",
                             state));
         }
-        VolumeCommand.printWarnings(terminal, status);
+        printMounts(JsonFields.objects(status, "Mounts"));
+        if (!status.containsKey("Mounts")) {
+            // Skep 0.2 only warns.
+            VolumeCommand.printWarnings(terminal, status);
+        }
         return healthy ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    }
+
+    private void printMounts(List<Map<?, ?>> mounts) {
+        if (mounts.isEmpty()) {
+            return;
+        }
+        String row = "%-" + width(mounts, "Service") + "s  %-" + width(mounts, "Target") + "s  %-"
+                + width(mounts, "Source") + "s  %s%n";
+        terminal.out().println();
+        terminal.out().printf(row, "SERVICE", "TARGET", "SOURCE", "STATUS");
+        for (Map<?, ?> mount : mounts) {
+            terminal.out()
+                    .printf(
+                            row,
+                            JsonFields.text(mount, "Service"),
+                            JsonFields.text(mount, "Target"),
+                            JsonFields.text(mount, "Source"),
+                            JsonFields.text(mount, "Status")
+                                    + (mount.containsKey("Reason") ? ": " + JsonFields.text(mount, "Reason") : ""));
+        }
+        for (Map<?, ?> mount : mounts) {
+            if (!JsonFields.objects(mount, "Hints").isEmpty()) {
+                terminal.out().println();
+                terminal.out()
+                        .println(JsonFields.text(mount, "Target") + " of service " + JsonFields.text(mount, "Service")
+                                + " is unprotected");
+                WhyCommand.printHints(mount, terminal.out());
+            }
+        }
+    }
+
+    /** The field's name is as long as the column's heading. */
+    private static int width(List<Map<?, ?>> rows, String field) {
+        return rows.stream()
+                .mapToInt(row -> JsonFields.text(row, field).length())
+                .reduce(field.length(), Math::max);
+    }
+
+    private static String every(Duration interval) {
+        return "every " + interval.toString().substring(2).toLowerCase(Locale.ROOT);
     }
 
     static void printSettings(CommandContext terminal, Map<?, ?> status) {
@@ -73,8 +116,11 @@ final class BackupStatusCommand implements Callable<Integer> {
                 .println("Schedule:   "
                         + (interval.isZero()
                                 ? "none"
-                                : "every " + interval.toString().substring(2).toLowerCase(Locale.ROOT) + ", next at "
-                                        + JsonFields.text(status, "NextRun")));
+                                : every(interval) + ", next at " + JsonFields.text(status, "NextRun")));
+        if (status.get("CheckIntervalSeconds") instanceof Number seconds && !interval.isZero()) {
+            Duration checks = Duration.ofSeconds(seconds.longValue());
+            terminal.out().println("Checks:     " + (checks.isZero() ? "none" : every(checks)));
+        }
         terminal.out()
                 .println("Retention:  last %s, %s daily, %s weekly, %s monthly"
                         .formatted(

@@ -69,7 +69,7 @@ final class DoctorCommand implements Callable<Integer> {
         findings.addAll(doctor.certificates(terminal.clock().instant()));
         findings.add(doctor.disk());
         findings.add(java());
-        findings.addAll(ConditionFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
+        ConditionFindings.addTo(findings, ConditionFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
         return print(findings);
     }
 

@@ -67,9 +67,16 @@ final class JobListCommand implements Callable<Integer> {
                     zone(job),
                     time(job, last.text("StartedAt")),
                     orNone(last.text("State")),
-                    job.flag("Queued") ? "queued" : time(job, job.text("NextRunAt"))));
+                    nextRun(job)));
         }
         return rows;
+    }
+
+    private static String nextRun(JsonView job) {
+        if (job.flag("Suspended")) {
+            return "suspended";
+        }
+        return job.flag("Queued") ? "queued" : time(job, job.text("NextRunAt"));
     }
 
     private static List<List<String>> runs(JsonView job) {

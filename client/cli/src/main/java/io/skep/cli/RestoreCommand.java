@@ -6,14 +6,17 @@ import io.skep.backup.age.AgePassphrase;
 import io.skep.backup.state.StateBackup;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.control.model.StackFileTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -69,12 +72,32 @@ final class RestoreCommand implements Callable<Integer> {
                     + " 0 if none survived (default: ${DEFAULT-VALUE})")
     private Duration workerTimeout = Duration.ZERO;
 
+    @Option(
+            names = "--volumes",
+            description =
+                    "Also give the labels and volumes of each lost node to the new node with its host name, once that has joined; run it again to continue")
+    private boolean volumes;
+
+    @Option(
+            names = "--replace",
+            paramLabel = "LOST=NEW",
+            description = "With --volumes: the node that replaces a lost one of another name")
+    private Map<String, String> replacements = new LinkedHashMap<>();
+
+    @Option(
+            names = "--wait-for-nodes",
+            paramLabel = "DURATION",
+            defaultValue = "30m",
+            converter = DurationConverter.class,
+            description = "With --volumes: how long the new nodes have to join (default: ${DEFAULT-VALUE})")
+    private Duration nodeTimeout = Duration.ZERO;
+
     RestoreCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         Map<String, String> repository = repositoryOptions.read(terminal, false);
         if ((file == null) == (repository == null)) {
             throw new IOException("name either a backup file or a --repository");
@@ -82,9 +105,49 @@ final class RestoreCommand implements Callable<Integer> {
         if (file != null && (at != null || !clusterId.isEmpty())) {
             throw new IOException("--at and --cluster need --repository");
         }
+        if (!replacements.isEmpty() && !volumes) {
+            throw new IOException("--replace needs --volumes");
+        }
         byte[] content = file != null ? keys.decrypt(file, terminal) : fetch(Objects.requireNonNull(repository));
         StateBackup backup = BackupKeyOptions.naming(
                 file != null ? file : "the repository", () -> StateBackup.decode(new ByteArrayInputStream(content)));
+        if (volumes) {
+            requireVolumeBackups(backup);
+        }
+        if (volumes && !dryRun && isManagerOf(backup)) {
+            terminal.out().println("This node manages that cluster already, so its state stays as it is.");
+        } else {
+            restoreState(backup, content, repository);
+        }
+        if (volumes && !dryRun) {
+            new LostNodeRestore(engine, terminal, replacements, at).run(nodeTimeout);
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private void requireVolumeBackups(StateBackup backup) throws IOException {
+        if (!backup.cluster().getBackups().hasSettings()) {
+            throw new IOException(
+                    "the cluster had no backup repository, so it has no volumes to restore; omit --volumes");
+        }
+        for (String lost : replacements.keySet()) {
+            if (backup.state().nodes().values().stream()
+                    .noneMatch(node -> node.getId().equals(lost)
+                            || node.getDescription().getHostname().equals(lost))) {
+                throw new IOException(
+                        "the backup has no node " + lost + " to replace; --dry-run without --replace lists its nodes");
+            }
+        }
+    }
+
+    private boolean isManagerOf(StateBackup backup) throws IOException {
+        return engine.get("/info").get("Swarm") instanceof Map<?, ?> swarm
+                && swarm.get("Cluster") instanceof Map<?, ?> cluster
+                && backup.cluster().getId().equals(cluster.get("ID"));
+    }
+
+    private void restoreState(StateBackup backup, byte[] content, @Nullable Map<String, String> repository)
+            throws IOException {
         QueryStringEncoder request = new QueryStringEncoder("/skep/restore");
         request.addParam("dryRun", Boolean.toString(dryRun));
         request.addParam("advertiseAddr", advertiseAddress);
@@ -104,7 +167,6 @@ final class RestoreCommand implements Callable<Integer> {
         if (!dryRun) {
             finish(backup, repository);
         }
-        return CommandLine.ExitCode.OK;
     }
 
     private byte[] fetch(Map<String, String> repository) throws IOException {
@@ -122,15 +184,43 @@ final class RestoreCommand implements Callable<Integer> {
         return content;
     }
 
-    /** Points the cluster at the repository, which may have moved or have new credentials, and loads the registry. */
+    private void restoreFiles(StateBackup backup) {
+        if (StackFileTree.ofSpecs(backup.state()).isEmpty()) {
+            return;
+        }
+        try {
+            Map<?, ?> response = engine.post(
+                    "/skep/files/restore", Map.of("At", backup.createdAt().toString()));
+            terminal.out().println("Restored the shipped files from " + BackupCommand.describeSnapshot(response) + ".");
+            VolumeCommand.printWarnings(terminal, response);
+        } catch (IOException e) {
+            warnAboutFiles(backup, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void warnAboutFiles(StateBackup backup, String cause) {
+        Set<StackFileTree> trees = StackFileTree.required(backup.state());
+        if (!trees.isEmpty()) {
+            terminal.err()
+                    .println("WARNING: the shipped files of " + StackFileTree.stacks(trees) + " are not restored: "
+                            + cause + "; run \"skep stack deploy\" again to upload them");
+        }
+    }
+
+    /**
+     * Points the cluster at the repository, which may have moved or have new credentials, and loads the images and
+     * files.
+     */
     private void finish(StateBackup backup, @Nullable Map<String, String> repository) throws IOException {
         if (!backup.cluster().getBackups().hasSettings()) {
+            warnAboutFiles(backup, "a backup of the state does not contain them");
             return;
         }
         try {
             if (repository != null) {
                 var _ = engine.post(BackupCommand.PATH, Map.of("Repository", repository));
             }
+            restoreFiles(backup);
             if (backup.state().registryImages().size() > 0) {
                 RegistryRestoreCommand.restore(engine, terminal, backup.createdAt());
             }
@@ -140,8 +230,9 @@ final class RestoreCommand implements Callable<Integer> {
                             + " run \"skep registry restore\": " + e.getMessage(),
                     e);
         }
-        if (backup.state().volumes().size() > 0) {
+        if (backup.state().volumes().size() > 0 && !volumes) {
             terminal.out().println("Restore each volume of a lost node with: skep volume restore NAME --to NODE");
+            terminal.out().println("To restore them all, run this command again with --volumes.");
         }
     }
 }

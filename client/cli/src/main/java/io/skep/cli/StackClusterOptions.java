@@ -3,9 +3,12 @@ package io.skep.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.ByteSizes;
+import io.skep.common.ControlCharacters;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.ShippingOptions;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackBuilds;
 import io.skep.compose.deploy.StackPlan;
@@ -18,7 +21,9 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** The options that say how a stack is compared with a cluster. As in docker stack deploy, -c is not the context. */
 final class StackClusterOptions {
@@ -43,13 +48,33 @@ final class StackClusterOptions {
             description = "When to ask the registry for an image's digest: always (default), changed or never")
     private DeployOptions.Resolve resolve = DeployOptions.Resolve.ALWAYS;
 
+    @Option(
+            names = "--max-ship-size",
+            paramLabel = "SIZE",
+            converter = SizeConverter.class,
+            description = "Largest file or directory to ship to the cluster (default: 1g)")
+    private long shipBytesMax = ShippingOptions.DEFAULT_BYTES_MAX;
+
+    static final class SizeConverter implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            try {
+                return ByteSizes.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
+        }
+    }
+
     StackApi connect() {
         return new StackApi(new DaemonClient(host, context)::connect);
     }
 
     StackPlanner planner(StackApi api, StackModel stack, CommandContext terminal, Diagnostics diagnostics) {
         RegistryLogins logins = withRegistryAuth ? new DockerLogins(terminal.environment()) : RegistryLogins.NONE;
-        return new StackPlanner(api, stack, new DeployOptions(prune, resolve, logins), diagnostics);
+        ShippingOptions shipping = new ShippingOptions(
+                shipBytesMax, terminal.clock(), line -> terminal.err().println(ControlCharacters.escape(line)));
+        return new StackPlanner(api, stack, new DeployOptions(prune, resolve, logins, shipping), diagnostics);
     }
 
     /** Validates the stack, then builds its images, and plans with them. */

@@ -8,7 +8,7 @@ import picocli.CommandLine.Spec;
 /** {@code skep stack}: deploys Compose files. Each subcommand is a class of its own. */
 @Command(
         name = "stack",
-        description = {"Deploy Compose files.", "The result is an ordinary stack for docker stack ls, ps and rm."},
+        description = {"Deploy and manage Compose files.", "The result is an ordinary stack, also for docker stack."},
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class StackCommand implements Runnable {
@@ -22,6 +22,10 @@ final class StackCommand implements Runnable {
                 .addSubcommand(new StackConfigCommand(terminal))
                 .addSubcommand(new StackDeployCommand(terminal))
                 .addSubcommand(new StackDiffCommand(terminal))
+                .addSubcommand(new StackListCommand(terminal))
+                .addSubcommand(new StackTasksCommand(terminal))
+                .addSubcommand(new StackRemoveCommand(terminal))
+                .addSubcommand(new StackRollbackCommand(terminal))
                 .setCaseInsensitiveEnumValuesAllowed(true);
     }
 

@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import io.skep.compose.file.ComposeProject;
+import io.skep.compose.spec.DeployedStack;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -38,7 +39,7 @@ final class StackConfigCommand implements Callable<Integer> {
                 terminal.out().print(project.toYaml());
                 terminal.out().flush();
             }
-            var _ = files.convert(project, diagnostics);
+            var _ = files.convert(project, DeployedStack.NONE, diagnostics);
             return 0;
         });
     }

@@ -1,11 +1,16 @@
 package io.skep.cli;
 
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.LocalProjectFiles;
+import io.skep.compose.file.ProjectPaths;
+import io.skep.compose.spec.BindOptions;
+import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
@@ -17,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -68,9 +74,18 @@ final class StackFileOptions {
     @Option(
             names = "--relative-binds",
             paramLabel = "MODE",
-            description = "Bind mounts of relative paths: config turns files into configs (default); volume also turns"
-                    + " directories into pinned volumes; host mounts the same absolute paths on the nodes")
-    private RelativeBinds binds = RelativeBinds.CONFIG;
+            description =
+                    "Bind mounts of relative paths: ship sends the files to the nodes (default); config turns files"
+                            + " into configs; volume also turns directories into empty pinned volumes; host mounts the same"
+                            + " absolute paths on the nodes")
+    private RelativeBinds binds = RelativeBinds.SHIP;
+
+    @Option(
+            names = "--overwrite",
+            paramLabel = "PATH",
+            description =
+                    "Mounted file or directory whose content replaces that in its volume; the replaced files are kept aside")
+    private List<String> overwrite = new ArrayList<>();
 
     ComposeProject load(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
         List<String> paths = files.isEmpty() ? defaultFiles(Objects.requireNonNullElse(directory, HERE)) : files;
@@ -90,8 +105,19 @@ final class StackFileOptions {
                 diagnostics);
     }
 
-    StackModel convert(ComposeProject project, Diagnostics diagnostics) throws IOException {
-        return StackConverter.convert(project, binds, diagnostics);
+    /** Reads the files, and converts them for the cluster's present stack. */
+    StackModel convert(StackApi api, Map<String, String> environment, Diagnostics diagnostics) throws IOException {
+        ComposeProject project = load(environment, diagnostics);
+        return convert(project, StackPlanner.deployed(api, project.name()), diagnostics);
+    }
+
+    StackModel convert(ComposeProject project, DeployedStack deployed, Diagnostics diagnostics) throws IOException {
+        if (!overwrite.isEmpty() && binds != RelativeBinds.SHIP) {
+            throw new IOException("--overwrite applies to shipped files; remove --relative-binds");
+        }
+        Set<String> paths =
+                overwrite.stream().map(path -> ProjectPaths.resolve(".", path)).collect(Collectors.toSet());
+        return StackConverter.convert(project, new BindOptions(binds, paths), deployed, diagnostics);
     }
 
     private static List<String> defaultFiles(Path directory) throws IOException {

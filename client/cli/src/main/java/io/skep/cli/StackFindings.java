@@ -1,11 +1,11 @@
 package io.skep.cli;
 
-import static io.skep.cli.engine.JsonFields.printable;
-
+import io.skep.common.ControlCharacters;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.NoteGroups;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -30,7 +30,9 @@ final class StackFindings {
         } catch (ComposeException e) {
             throw new IOException(summary(e.diagnostics()), e);
         } finally {
-            diagnostics.all().forEach(finding -> err.println(printable(UserErrorText.clean(finding.toString()))));
+            NoteGroups.lines(diagnostics.all())
+                    .forEach(line -> err.println(
+                            ControlCharacters.escape(UserErrorText.clean(line).replaceAll("(?<=\\S)\\s+", " "))));
         }
     }
 

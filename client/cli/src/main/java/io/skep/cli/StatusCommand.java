@@ -6,6 +6,7 @@ import static io.skep.cli.engine.JsonFields.text;
 import static io.skep.cli.engine.JsonFields.texts;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.ManagerContexts;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -30,17 +31,15 @@ final class StatusCommand implements Callable<Integer> {
     /** Further findings get one line each. */
     private static final int DETAILED_MAX = 5;
 
+    private static final String PATH = "/skep/status";
+
     private final CommandContext terminal;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Option(
-            names = "--format",
-            paramLabel = "FORMAT",
-            converter = OutputFormat.Converter.class,
-            description = "Output format: text or json (default: text)")
-    private OutputFormat format = OutputFormat.TEXT;
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Option(
             names = {"-a", "--all"},
@@ -53,8 +52,8 @@ final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> status = daemon.get("/skep/status");
-        if (format == OutputFormat.JSON) {
+        Map<?, ?> status = fetch();
+        if (format.isJson()) {
             terminal.out().println(DaemonClient.json(status));
         } else {
             print(status, all, terminal.out());
@@ -62,10 +61,28 @@ final class StatusCommand implements Callable<Integer> {
         return Boolean.TRUE.equals(status.get("Healthy")) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
+    /** Asks the cluster's other managers if the chosen one does not respond. */
+    private Map<?, ?> fetch() throws IOException {
+        try {
+            return daemon.get(PATH);
+        } catch (DaemonClient.NoResponseException failure) {
+            for (String context : ManagerContexts.otherThan(daemon)) {
+                terminal.err().println("No response; trying the context " + context + ".");
+                try {
+                    return new DaemonClient(null, context).get(PATH);
+                } catch (DaemonClient.RequestException e) {
+                    terminal.err().println(context + ": " + e.getMessage());
+                }
+            }
+            throw failure;
+        }
+    }
+
     static void print(Map<?, ?> status, boolean all, PrintWriter out) {
         printSummary(status, out);
         List<Map<?, ?>> findings = objects(status, "Findings");
-        if (findings.isEmpty()) {
+        List<Map<?, ?>> notices = objects(status, "Notices");
+        if (findings.isEmpty() && notices.isEmpty()) {
             out.println();
             out.println("Nothing needs attention.");
         }
@@ -89,9 +106,29 @@ final class StatusCommand implements Callable<Integer> {
         if (status.get("More") instanceof Number more && more.longValue() > 0) {
             out.println("and " + more + " more");
         }
-        if (findings.size() > detailed) {
+        printNotices(notices, all, out);
+        if (findings.size() > detailed || (!notices.isEmpty() && !all)) {
             out.println();
             out.println("For all fixes, run: skep status --all");
+        }
+    }
+
+    private static void printNotices(List<Map<?, ?>> notices, boolean all, PrintWriter out) {
+        int shown = all ? notices.size() : Math.min(notices.size(), DETAILED_MAX);
+        for (int i = 0; i < shown; i++) {
+            Map<?, ?> notice = notices.get(i);
+            if (all || i == 0) {
+                out.println();
+            }
+            out.printf(
+                    "%-9s %s %s: %s%n",
+                    "NOTICE", text(notice, "ObjectType"), text(notice, "Name"), message(notice, "Message"));
+            if (all) {
+                WhyCommand.printHints(notice, out);
+            }
+        }
+        if (notices.size() > shown) {
+            out.println("and " + (notices.size() - shown) + " more notices");
         }
     }
 

@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.cli.transfer.TransferConnection;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +32,8 @@ final class VolumeCommand implements Runnable {
     static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new VolumeCommand())
                 .addSubcommand(new VolumeAdoptCommand(terminal))
+                .addSubcommand(new VolumeExportCommand(terminal))
+                .addSubcommand(new VolumeImportCommand(terminal))
                 .addSubcommand(new VolumeInspectCommand(terminal))
                 .addSubcommand(new VolumeListCommand(terminal))
                 .addSubcommand(new VolumeMoveCommand(terminal))
@@ -55,6 +58,15 @@ final class VolumeCommand implements Runnable {
 
     static String encode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    /** Starts an import or export, and prints the node's progress and warnings. */
+    static TransferConnection transfer(CommandContext terminal, DaemonClient daemon, String path) throws IOException {
+        return TransferConnection.open(
+                daemon,
+                path,
+                line -> terminal.out().println("  " + line),
+                text -> terminal.err().println("WARNING: " + text));
     }
 
     static void printWarnings(CommandContext terminal, Map<?, ?> response) {

@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.netty.handler.codec.http.QueryStringEncoder;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Restore a volume from the backup repository, and restart its tasks on that data.",
-            "Data that the node had before is kept as the volume NAME.replaced-TIME."
+            "Data that the node had before is kept as the volume NAME.replaced-TIME, or beside a bind's source."
         },
         mixinStandardHelpOptions = true)
 final class VolumeRestoreCommand implements Callable<Integer> {
@@ -36,17 +37,39 @@ final class VolumeRestoreCommand implements Callable<Integer> {
     @Option(names = "--to", paramLabel = "NODE", description = "Node that gets the volume (default: its owner)")
     private String node = "";
 
+    @Option(
+            names = "--cluster",
+            paramLabel = "ID",
+            description = "The cluster that made the backup (default: this one)")
+    private String cluster = "";
+
     VolumeRestoreCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException {
+        warnAboutTarget();
         Map<?, ?> response = daemon.post(
-                VolumeCommand.path(name) + "/restore", Map.of("Node", node, "At", at == null ? "" : at.toString()));
+                VolumeCommand.path(name) + "/restore",
+                Map.of("Node", node, "At", at == null ? "" : at.toString(), "Cluster", cluster));
         terminal.out()
                 .println("Restored volume " + name + " on node " + JsonFields.text(response, "Node") + " from "
                         + BackupCommand.describeSnapshot(response) + ".");
         return CommandLine.ExitCode.OK;
+    }
+
+    private void warnAboutTarget() throws IOException {
+        if (node.isEmpty()) {
+            return;
+        }
+        QueryStringEncoder request = new QueryStringEncoder(VolumeCommand.path(name) + "/restore");
+        request.addParam("node", node);
+        try {
+            VolumeCommand.printWarnings(terminal, daemon.get(request.toString()));
+            terminal.err().flush();
+        } catch (IOException _) {
+            // Skep 0.2 has no preview, and the restore itself reports any other cause.
+        }
     }
 }

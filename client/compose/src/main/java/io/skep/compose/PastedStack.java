@@ -11,9 +11,12 @@ import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
+import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.MemoryProjectFiles;
+import io.skep.compose.spec.BindOptions;
+import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
@@ -59,15 +62,17 @@ public record PastedStack(
                 variables,
                 Set.of(),
                 ignoredKeys);
-        StackModel stack = StackConverter.convert(
-                ComposeLoader.load(input, diagnostics),
-                pinDirectories ? RelativeBinds.VOLUME : RelativeBinds.CONFIG,
-                diagnostics);
-        stack.services().stream()
-                .filter(service -> service.build() != null)
-                .forEach(service -> diagnostics.note(
-                        service.origin().get("build"), "has no effect here; skep stack deploy builds images"));
+        ComposeProject project = ComposeLoader.load(input, diagnostics);
+        BindOptions binds = new BindOptions(pinDirectories ? RelativeBinds.VOLUME : RelativeBinds.CONFIG, Set.of());
         try (StackApi api = new StackApi(dialer)) {
+            DeployedStack deployed = StackPlanner.deployed(api, project.name());
+            // The file that the editor generates from a stack of docker stack deploy must change nothing.
+            StackModel stack =
+                    deployed.withoutNewMountLabels(StackConverter.convert(project, binds, deployed, diagnostics));
+            stack.services().stream()
+                    .filter(service -> service.build() != null)
+                    .forEach(service -> diagnostics.note(
+                            service.origin().get("build"), "has no effect here; skep stack deploy builds images"));
             DeployOptions options = new DeployOptions(prune, DeployOptions.Resolve.ALWAYS, RegistryLogins.NONE);
             StackPlan plan = new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
             if (apply) {

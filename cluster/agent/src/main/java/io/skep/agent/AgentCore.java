@@ -2,6 +2,7 @@ package io.skep.agent;
 
 import io.grpc.Status;
 import io.skep.agent.exec.ClusterNetworkConfig;
+import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.session.AgentSession;
 import io.skep.agent.session.AssignmentTracker;
 import io.skep.agent.session.StatusQueue;
@@ -49,6 +50,7 @@ public final class AgentCore {
     private final StatusQueue statuses = new StatusQueue();
     private final AssignmentTracker assignments;
     private final Backoff backoff;
+    private final VolumeOperator volumeOperator;
     private final VolumeOperationRunner volumeOperations;
 
     private boolean started;
@@ -84,8 +86,9 @@ public final class AgentCore {
         this.environment = ports;
         this.backoff = new Backoff(ports.random());
         this.assignments = new AssignmentTracker(runner, this::report, statuses);
+        this.volumeOperator = runner.volumeOperator();
         this.volumeOperations =
-                new VolumeOperationRunner(runner.volumeOperator(), this::connectBulk, ports.serial(), ports.ticker());
+                new VolumeOperationRunner(volumeOperator, this::connectBulk, ports.serial(), ports.ticker());
     }
 
     /** Connects to a certain manager, on any thread. */
@@ -218,7 +221,7 @@ public final class AgentCore {
         }
         ActiveSession next = new ActiveSession(manager, toPreferred, connection, description.get());
         session = next;
-        next.inner.open(next.described, sessionId);
+        next.inner.open(next.described, volumeOperator.marks(), sessionId);
     }
 
     /** Schedules the next session after one closed or failed to open. */

@@ -1,7 +1,9 @@
 package io.skep.control;
 
+import io.skep.control.alias.AliasUpdater;
 import io.skep.control.allocator.Allocator;
 import io.skep.control.balance.Rebalancer;
+import io.skep.control.bind.BindLocator;
 import io.skep.control.cluster.DownWorkerReaper;
 import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
@@ -11,6 +13,7 @@ import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
+import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.GlobalOrchestrator;
 import io.skep.control.orchestrator.JobOrchestrator;
 import io.skep.control.orchestrator.RemovedServiceCleaner;
@@ -25,9 +28,11 @@ import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.orchestrator.Updater;
 import io.skep.control.rotation.OldVersionReaper;
 import io.skep.control.rotation.RotationSupervisor;
+import io.skep.control.scheduler.CompanionSupervisor;
 import io.skep.control.scheduler.ConstraintEnforcer;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.BackupMountPinner;
 import io.skep.control.volume.StaleCopyReaper;
 import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumeEnforcer;
@@ -111,19 +116,25 @@ public final class ControlLoop {
         CommandResult handle(Transaction transaction, Instant now, Command command);
     }
 
+    /** Makes a loop without a limit on the slots of a service. */
+    public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members) {
+        this(state, now, ids, members, Long.MAX_VALUE);
+    }
+
     /**
      * Makes the loop of a leader.
      *
      * @param members who agrees on the log at present, which is not part of the state
+     * @param slotsMax a service that asks for more slots, from before the {@link TaskLimit}, gets no new ones
      */
-    public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members) {
+    public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members, long slotsMax) {
         NodeLiveness liveness = new NodeLiveness(state, now);
-        VolumePinner pinner = new VolumePinner(state, ids);
-        this.handler = withSurveys(new CommandHandler(ids, liveness, members), pinner);
+        List<Loop> taskLoops = taskLoops(state, now, ids, liveness, slotsMax);
+        this.handler = withSurveys(new CommandHandler(ids, liveness, members), taskLoops);
         List<Loop> all = new ArrayList<>();
         all.add(liveness);
         all.add(new DownWorkerReaper(state));
-        all.addAll(taskLoops(state, now, ids, pinner, liveness));
+        all.addAll(taskLoops);
         all.add(new NetworkKeyRotator(now, ids));
         all.add(new RootCaRotator(ids));
         // After the task loops, so that it sees the images of the tasks that this step creates.
@@ -131,38 +142,41 @@ public final class ControlLoop {
         this.loops = List.copyOf(all);
     }
 
-    /** Returns a handler that passes the volume survey of each accepted command on to the loop that needs it. */
-    static Handler withSurveys(CommandHandler commands, VolumePinner pinner) {
+    /** Returns a handler that passes the volume survey of each accepted command on to the loops. */
+    static Handler withSurveys(CommandHandler commands, List<Loop> loops) {
         return (transaction, now, command) -> {
             CommandResult result = commands.handle(transaction, now, command);
             if (command.hasVolumeSurvey()) {
-                pinner.surveyed(command.getVolumeSurvey());
+                loops.forEach(loop -> loop.surveyed(command.getVolumeSurvey()));
             }
             return result;
         };
     }
 
     /** Returns the loops that make, place, update and remove tasks, in the order of their turns. */
-    static List<Loop> taskLoops(
-            ClusterState state, Instant now, IdSource ids, VolumePinner pinner, NodeLiveness liveness) {
+    static List<Loop> taskLoops(ClusterState state, Instant now, IdSource ids, NodeLiveness liveness, long slotsMax) {
         Slots slots = new Slots(state, ids);
         RestartSupervisor restarts = new RestartSupervisor(state, slots);
         Updater updater = new Updater(state, slots, restarts);
         return List.of(
                 slots,
                 new RemovedServiceCleaner(state),
+                // Before the loops that would apply a restart policy to a task that found a bind source missing.
+                new BindLocator(state, new TaskReplacer(slots)),
                 // Before the orchestrators, which stop the tasks of a drained node unless their volumes are moving.
                 new VolumeDrainer(state, ids, NodeFit::rejection),
                 new StartFirstDrainer(state, slots, restarts),
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
                 new VolumeJobSupervisor(state),
+                // Before the orchestrators, which would apply a companion's restart policy, and after the drainers.
+                new CompanionSupervisor(state, new TaskReplacer(slots)),
                 updater.failureMonitor(),
                 // Also before the orchestrators, which would restart a failed task with the failed version.
                 new RotationSupervisor(state),
-                new ReplicatedOrchestrator(state, slots, restarts, updater),
+                new ReplicatedOrchestrator(state, slots, restarts, updater, slotsMax),
                 new GlobalOrchestrator(state, slots, restarts, updater),
-                new JobOrchestrator(state, slots, restarts),
+                new JobOrchestrator(state, slots, restarts, slotsMax),
                 // Right after the job orchestrator, so that a run is not over while a task is about to be restarted.
                 new ScheduleSupervisor(state, liveness),
                 // Before the updater, which must not stop a task in favour of one that is about to be evicted.
@@ -171,9 +185,13 @@ public final class ControlLoop {
                 new Rebalancer(state, slots),
                 updater,
                 restarts,
+                // Before the pinner, which finds the volumes of an image by the label on the tasks.
+                new BackupMountPinner(state, ids),
                 // After all loops that create tasks, so that the scheduler finds a record for every volume to pin.
-                pinner,
+                new VolumePinner(state, ids),
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
+                // Before the scheduler, so that a task has its aliases when it reaches a Docker Engine.
+                new AliasUpdater(state),
                 new Allocator(state),
                 // Right before the scheduler, which must act on what holds now.
                 new StartOrder(state, liveness),

@@ -1,7 +1,6 @@
 package io.skep.control;
 
 import io.skep.control.cluster.NodeLiveness;
-import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -48,11 +47,7 @@ final class ControlLoopBenchmark {
                     throw new IllegalArgumentException("no commands here");
                 },
                 ControlLoop.taskLoops(
-                        state,
-                        now,
-                        ControlFixtures.ids(1),
-                        new VolumePinner(state, ControlFixtures.ids(2)),
-                        new NodeLiveness(state, now)));
+                        state, now, ControlFixtures.ids(1), new NodeLiveness(state, now), Long.MAX_VALUE));
     }
 
     private void run(int services, int replicas) {

@@ -6,9 +6,9 @@ import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -58,11 +58,9 @@ public final class TestCluster {
     }
 
     private ControlLoop newLeader() {
-        VolumePinner pinner = new VolumePinner(world.state(), ids);
         NodeLiveness liveness = new NodeLiveness(world.state(), world.now());
-        return new ControlLoop(
-                ControlLoop.withSurveys(new CommandHandler(ids, liveness, List::of), pinner),
-                ControlLoop.taskLoops(world.state(), world.now(), ids, pinner, liveness));
+        List<Loop> loops = ControlLoop.taskLoops(world.state(), world.now(), ids, liveness, Long.MAX_VALUE);
+        return new ControlLoop(ControlLoop.withSurveys(new CommandHandler(ids, liveness, List::of), loops), loops);
     }
 
     /** Replaces the leader: another one has to go on from the state alone. */

@@ -46,6 +46,9 @@ public interface ClusterAccess {
         return new TransactionDryRun(this, now);
     }
 
+    /** Returns the time that the managers agree on. */
+    Instant now();
+
     /** Returns the Raft members and their reachability as seen by the leader. */
     List<Member> members();
 

@@ -18,10 +18,12 @@ import io.skep.manager.dispatcher.NetworkAttachmentService;
 import io.skep.manager.dispatcher.SessionReporter;
 import io.skep.manager.dispatcher.StatusReports;
 import io.skep.manager.dispatcher.VolumeLeaseService;
+import io.skep.manager.leader.ClusterClock;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.leader.CommittedResult;
 import io.skep.manager.leader.LeaderRuntime;
 import io.skep.manager.leader.LeaderService;
+import io.skep.manager.leader.RemoteState;
 import io.skep.manager.logs.ClusterLogReader;
 import io.skep.manager.logs.LogBroker;
 import io.skep.manager.logs.LogBrokerService;
@@ -74,6 +76,7 @@ public final class ControlPlane implements AutoCloseable {
     private final VolumeRelay volumeRelay;
     private final LeaderRuntime runtime;
     private final CommandRouter router;
+    private final RemoteState remoteState;
     private final Dispatcher dispatcher;
     private final DuplicateNodeDetector duplicates;
     private final SessionReporter sessionReports;
@@ -98,6 +101,7 @@ public final class ControlPlane implements AutoCloseable {
         this.calls = new NodeCallBroker(ports);
         this.runtime = new LeaderRuntime(ports);
         this.router = new CommandRouter(ports, versions, runtime);
+        this.remoteState = new RemoteState(ports, router);
         this.volumeRelay = new VolumeRelay(router::read, ports.store()::state, ports.executor());
         this.managers = new ManagerList(ports, address, this::managersChanged);
         this.dispatcher = new Dispatcher(ports, managers::current, this::onNodeLost);
@@ -113,6 +117,8 @@ public final class ControlPlane implements AutoCloseable {
                 withAuthorization(new NodeCertificateService(ports.store()::state, router, nodes, ports.ids())),
                 withAuthorization(new DispatcherService(ports, dispatcher, duplicates, statuses, router)::definition),
                 withAuthorization(duplicates),
+                withAuthorization(remoteState),
+                withAuthorization(runtime.clock()),
                 withAuthorization(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
                 withAuthorization(new VolumeLeaseService(router)),
                 withAuthorization(new NeededImagesService(router)),
@@ -130,6 +136,7 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     private void membersChanged() {
+        runtime.clock().refresh();
         managers.refresh();
         managerWatch.check();
     }
@@ -160,6 +167,14 @@ public final class ControlPlane implements AutoCloseable {
     /** Returns the hosts that were rejected lately as copies of a node. */
     List<NodeCondition> duplicateNodes() {
         return duplicates.conditions();
+    }
+
+    public ClusterClock clock() {
+        return runtime.clock();
+    }
+
+    RemoteState remoteState() {
+        return remoteState;
     }
 
     /** Returns the watch for node changes. */

@@ -58,6 +58,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -71,6 +72,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,6 +100,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     private static final NetworkTransport NETWORK = NetworkTransport.best();
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration DISK_FAILURE_TIMEOUT = Duration.ofSeconds(4);
+    private static final Duration DISK_RECHECK = Duration.ofSeconds(1);
 
     private final ManagerSettings settings;
     private final NodeIdentity self;
@@ -118,19 +121,18 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         this.settings = settings;
         this.self = self;
         this.eventLoops = NETWORK.eventLoops(2, "skep-net");
-        this.peers = new NettyPeerChannels(settings.identity(), eventLoops, executor);
+        this.peers = new NettyPeerChannels(settings.identity(), eventLoops, executor, Deadline.getSystemTicker());
         this.transport = new GrpcRaftTransport(peers);
         this.consensus = openLog();
         consensus.onCommit(startNanos -> timings.finished(Operation.RAFT_COMMIT, "", startNanos));
         IdSource ids = new RandomIds();
-        InstantSource clock = settings.identity().clock();
         control.setRemoveOnCancelPolicy(true);
         this.plane = new ControlPlane(
                 new ManagerEnvironment(
                         consensus,
                         store,
                         ids,
-                        clock,
+                        settings.identity().clock(),
                         Deadline.getSystemTicker(),
                         executor,
                         control,
@@ -138,6 +140,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                         peers::probe),
                 self.clusterId(),
                 settings.advertiseAddress());
+        InstantSource clock = plane.clock()::median;
         this.signer = new CertificateSigner(consensus, store, plane::execute, ids, clock);
         NettyServerBuilder listener = NettyServerBuilder.forAddress(settings.listenAddress());
         this.server = listener.addTransportFilter(new CallerIdentityFilter(monitorConnections(listener), clock))
@@ -297,11 +300,14 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return consensus.leadership();
     }
 
-    /** Returns how far this manager's clock is ahead of the leader's; zero if it leads or does not know. */
+    /** Returns how far this manager's clock is ahead of the managers' agreed time; zero if it does not know. */
     public Duration clockSkew() {
-        return consensus.leadership().ready()
-                ? Duration.ZERO
-                : peers.leaderClock().skew();
+        return plane.clock().skew();
+    }
+
+    @Override
+    public Instant now() {
+        return plane.clock().instant();
     }
 
     /** Returns the fatal error that stopped Raft on this manager, if there was one. Only a restart recovers from it. */
@@ -350,14 +356,14 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     @Override
     public ClusterState read() {
         long startNanos = System.nanoTime();
-        ClusterState state = awaitLeader(plane.read());
+        ClusterState state = awaitLeader(orRemotely(plane.read(), plane.remoteState()::read));
         timings.finished(Operation.STORE_READ, "", startNanos);
         return state;
     }
 
     @Override
     public ClusterState localState() {
-        return plane.localState();
+        return plane.remoteState().newest();
     }
 
     @Override
@@ -373,9 +379,53 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         if (consensus.members().size() == 1) {
             failFastOnDiskFailure(answer);
         }
-        CommandResult result = awaitLeader(answer).result();
+        CommandResult result = awaitLeader(
+                        orRemotely(answer, () -> plane.remoteState().execute(command)))
+                .result();
         timings.finished(Operation.STORE_WRITE, "", startNanos);
         return result;
+    }
+
+    /** Waits for a request, and repeats it without this manager's log as soon as that cannot be written. */
+    private <T> CompletableFuture<T> orRemotely(CompletableFuture<T> local, Supplier<CompletableFuture<T>> remote) {
+        try {
+            while (!local.isDone()) {
+                if (cannotFollowLeader()) {
+                    try {
+                        return CompletableFuture.completedFuture(remote.get().get());
+                    } catch (ExecutionException e) {
+                        if (e.getCause() instanceof CommandException refusal) {
+                            throw refusal;
+                        }
+                        LOG.debug("manager: failed to serve a request from the leader's state: {}", e.getMessage());
+                    }
+                }
+                try {
+                    local.get(DISK_RECHECK.toNanos(), TimeUnit.NANOSECONDS);
+                } catch (TimeoutException | ExecutionException _) {
+                    // The caller gets a failure from the future.
+                }
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        return local;
+    }
+
+    private boolean cannotFollowLeader() {
+        String leaderId = consensus.leadership().leaderId();
+        return consensus.diskFailure().isPresent() && leaderId != null && !leaderId.equals(nodeId());
+    }
+
+    /**
+     * Returns why the log cannot be written, if so. To be called every few seconds, which keeps {@link #localState} up
+     * to date meanwhile.
+     */
+    public Optional<String> checkLog() {
+        if (cannotFollowLeader()) {
+            plane.remoteState().refresh();
+        }
+        return consensus.diskFailure();
     }
 
     /** The only manager need not wait for another leader, only for a few retries of its own disk. */

@@ -86,6 +86,10 @@ final class RaftCore {
     private final Set<String> votes = new HashSet<>();
     private final Set<String> denials = new HashSet<>();
     private long ownVoteSequence = Long.MAX_VALUE;
+
+    /** The last durable index when a write failed; -1 once a later entry has been written. */
+    private long durableAtFailure = -1;
+
     private boolean campaignByTransfer;
 
     private final Set<Long> foreignGroups = new HashSet<>();
@@ -626,6 +630,10 @@ final class RaftCore {
         writer.persisted(upTo);
         if (recovered) {
             electionDeadline = state.isOnlyVoter() ? state.now : state.now + electionTimeout();
+        }
+        // On a full disk, the small write of a retry may succeed each time, and the entries after it never.
+        if (durableAtFailure >= 0 && state.durable > durableAtFailure) {
+            durableAtFailure = -1;
             output.emitLog(true, "the log is writable again, resuming");
         }
         if (state.role == Role.CANDIDATE && ownVoteSequence <= upTo) {
@@ -639,7 +647,7 @@ final class RaftCore {
         if (failedEpoch != writer.epoch()) {
             return;
         }
-        if (!state.diskFailed) {
+        if (durableAtFailure < 0) {
             output.emitLog(
                     true,
                     "failed to write the log: " + reason + "; retrying every second, and acknowledging no entries"
@@ -647,6 +655,7 @@ final class RaftCore {
         }
         stepDown("failed to write the log: " + reason);
         writer.discardUnsynced();
+        durableAtFailure = state.durable;
         if (state.role != Role.FOLLOWER) {
             becomeFollower(state.term, null);
         }

@@ -16,6 +16,7 @@ import java.util.AbstractCollection;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,7 @@ public final class ClusterState {
             HashTrie.empty(),
             HashTrie.empty(),
             HashTrie.empty(),
+            HashTrie.empty(),
             CommandResultCache.empty());
 
     private final long version;
@@ -58,6 +60,9 @@ public final class ClusterState {
 
     private final HashTrie<HashTrie<String>> tasksByNode;
     private final HashTrie<HashTrie<String>> tasksByVolume;
+    /** The IDs of the services that join each service's network namespace, by its name in lower case. */
+    private final HashTrie<HashTrie<String>> companionsByName;
+
     private final CommandResultCache outcomes;
 
     private ClusterState(
@@ -74,6 +79,7 @@ public final class ClusterState {
             HashTrie<HashTrie<String>> tasksByService,
             HashTrie<HashTrie<String>> tasksByNode,
             HashTrie<HashTrie<String>> tasksByVolume,
+            HashTrie<HashTrie<String>> companionsByName,
             CommandResultCache outcomes) {
         this.version = version;
         this.clusters = clusters;
@@ -88,6 +94,7 @@ public final class ClusterState {
         this.tasksByService = tasksByService;
         this.tasksByNode = tasksByNode;
         this.tasksByVolume = tasksByVolume;
+        this.companionsByName = companionsByName;
         this.outcomes = outcomes;
     }
 
@@ -152,6 +159,30 @@ public final class ClusterState {
     /** Returns the tasks that name a node, in no particular order. */
     public Collection<Task> tasksOfNode(String nodeId) {
         return tasks(tasksByNode.get(nodeId));
+    }
+
+    /** Returns the services that join the network namespace of the named one, which need not exist, sorted by ID. */
+    public List<Service> companionsOf(String serviceName) {
+        HashTrie<String> ids =
+                companionsByName.size() == 0 ? null : companionsByName.get(serviceName.toLowerCase(Locale.ROOT));
+        return ids == null
+                ? List.of()
+                : ids.values().stream()
+                        .sorted()
+                        .map(services::get)
+                        .filter(Objects::nonNull)
+                        .toList();
+    }
+
+    private static String networkService(@Nullable Service service) {
+        return service == null
+                ? ""
+                : service.getSpec()
+                        .getTask()
+                        .getContainer()
+                        .getHostOptions()
+                        .getNetworkService()
+                        .toLowerCase(Locale.ROOT);
     }
 
     private Collection<Task> tasks(@Nullable HashTrie<String> ids) {
@@ -238,6 +269,7 @@ public final class ClusterState {
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
+                companionsByName,
                 outcomes);
     }
 
@@ -274,6 +306,10 @@ public final class ClusterState {
                 byService,
                 byNode,
                 byVolume,
+                kind == Kind.SERVICE
+                        ? reindex(companionsByName, id, networkService(services.get(id)), networkService((Service)
+                                object))
+                        : companionsByName,
                 outcomes);
     }
 
@@ -292,6 +328,7 @@ public final class ClusterState {
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
+                companionsByName,
                 outcomes.with(requestId, result));
     }
 
@@ -310,6 +347,7 @@ public final class ClusterState {
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
+                companionsByName,
                 outcomes);
     }
 

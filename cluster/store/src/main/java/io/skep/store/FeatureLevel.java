@@ -23,8 +23,11 @@ public final class FeatureLevel {
     /** Pinned and shared volumes, their moves, and backups. */
     public static final int VOLUMES = 4;
 
+    /** Shipped files, bound ports, shared network namespaces, fixed addresses and aliases. */
+    public static final int APPLICATIONS = 5;
+
     /** The level of this release. */
-    public static final int CURRENT = VOLUMES;
+    public static final int CURRENT = APPLICATIONS;
 
     private FeatureLevel() {}
 

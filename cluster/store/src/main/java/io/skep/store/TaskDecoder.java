@@ -144,6 +144,9 @@ final class TaskDecoder {
         if (rest.getVolumesCount() > 0) {
             task.clearVolumes().addAllVolumes(rest.getVolumesList());
         }
+        if (!rest.getNetworkTaskId().isEmpty()) {
+            task.setNetworkTaskId(rest.getNetworkTaskId());
+        }
         if (rest.getHeld()) {
             task.setHeld(true);
         }

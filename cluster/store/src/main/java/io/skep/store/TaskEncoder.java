@@ -207,6 +207,13 @@ final class TaskEncoder {
                 change.getRestBuilder().addAllVolumes(after.getVolumesList());
             }
         }
+        if (!after.getNetworkTaskId().equals(before.getNetworkTaskId())) {
+            if (after.getNetworkTaskId().isEmpty()) {
+                change.addCleared(Task.NETWORK_TASK_ID_FIELD_NUMBER);
+            } else {
+                change.getRestBuilder().setNetworkTaskId(after.getNetworkTaskId());
+            }
+        }
         if (after.getHeld() && !before.getHeld()) {
             change.getRestBuilder().setHeld(true);
         } else if (before.getHeld() && !after.getHeld()) {

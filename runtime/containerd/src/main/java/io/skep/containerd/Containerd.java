@@ -14,6 +14,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.skep.containerd.containers.ContainersGrpc;
+import io.skep.containerd.containers.GetContainerRequest;
 import io.skep.containerd.content.ContentGrpc;
 import io.skep.containerd.diff.DiffGrpc;
 import io.skep.containerd.images.ImagesGrpc;
@@ -83,6 +84,18 @@ public final class Containerd implements AutoCloseable {
 
     public VersionGrpc.VersionBlockingStub version() {
         return VersionGrpc.newBlockingStub(channel);
+    }
+
+    /** Returns whether containerd can read its database. It tells its version even if it cannot. */
+    public boolean responds(Duration timeout) {
+        try {
+            var _ = ignoreNotFound(() -> containers()
+                    .withDeadlineAfter(timeout)
+                    .get(GetContainerRequest.newBuilder().setId("probe").build()));
+            return true;
+        } catch (StatusRuntimeException _) {
+            return false;
+        }
     }
 
     public ContainersGrpc.ContainersBlockingStub containers() {

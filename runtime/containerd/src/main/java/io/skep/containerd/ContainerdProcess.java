@@ -77,6 +77,10 @@ public final class ContainerdProcess implements AutoCloseable {
         return socket;
     }
 
+    public Path log() {
+        return directory.resolve("containerd.log");
+    }
+
     /** Waits until containerd listens, or has had long enough for that. */
     public void awaitSocket() throws IOException, InterruptedException {
         try (WatchService watch = directory.getFileSystem().newWatchService()) {
@@ -140,11 +144,12 @@ public final class ContainerdProcess implements AutoCloseable {
                         "--config",
                         directory.resolve("containerd.toml").toString())
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        directory.resolve("containerd.log").toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         // It would tell the service manager that it is ready, which is for this process to say.
         builder.environment().remove("NOTIFY_SOCKET");
+        // With these, crun passes the shim's descriptor 3 to each container as an activated socket.
+        builder.environment().keySet().removeAll(List.of("LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES"));
         // The shims write a temporary file there for each exec and health check. Their default, /tmp, is often on the
         // disk.
         builder.environment().put("XDG_RUNTIME_DIR", directory.toAbsolutePath().toString());
@@ -167,10 +172,7 @@ public final class ContainerdProcess implements AutoCloseable {
                 }
                 boolean healthy = System.nanoTime() - startedNanos > HEALTHY_AFTER.toNanos();
                 pause = healthy ? RESTART_DELAY_MIN : min(pause.multipliedBy(2), RESTART_DELAY_MAX);
-                LOG.warn(
-                        "containerd: process exited, restarting in {} ms; see {}",
-                        pause.toMillis(),
-                        directory.resolve("containerd.log"));
+                LOG.warn("containerd: process exited, restarting in {} ms; see {}", pause.toMillis(), log());
                 Thread.sleep(pause);
                 synchronized (this) {
                     if (!closed) {

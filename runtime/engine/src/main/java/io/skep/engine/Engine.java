@@ -8,6 +8,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.skep.common.EngineException;
+import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.common.Timings;
 import io.skep.containerd.Containerd;
@@ -19,15 +20,19 @@ import io.skep.engine.container.ContainerContext;
 import io.skep.engine.container.ContainerRecordStore;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
+import io.skep.engine.container.LiveContainers;
 import io.skep.engine.container.OperationLimit;
 import io.skep.engine.container.Pipes;
 import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.device.DeviceMonitor;
+import io.skep.engine.file.ContainerUser;
+import io.skep.engine.file.LayeredFileReader;
 import io.skep.engine.gc.DiskCollector;
 import io.skep.engine.gc.EngineGarbage;
 import io.skep.engine.gc.ImageUseTimes;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
+import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.runtime.AppArmor;
 import io.skep.engine.runtime.CgroupParent;
 import io.skep.engine.runtime.HostFeatures;
@@ -66,6 +71,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -249,6 +255,7 @@ public final class Engine implements AutoCloseable {
             initVersion = RuntimeVersion.of(host.init());
             KernelVersion.warning().ifPresent(LOG::warn);
             AppArmor.OF_HOST.refresh();
+            made.volumes().removeUnusedCaches();
         } catch (InterruptedException e) {
             started.completeExceptionally(
                     new EngineException(EngineException.Kind.UNAVAILABLE, "the engine is stopping", e));
@@ -292,6 +299,11 @@ public final class Engine implements AutoCloseable {
         }
     }
 
+    /** Returns the directory of the local volumes, also while the engine is starting. */
+    public Path volumesDirectory() {
+        return settings.dataRoot().resolve("engine").resolve("volumes");
+    }
+
     /** Puts the parts together. */
     private Components assemble(Runtimes usable, Connections opened) throws IOException {
         Containerd containerd = opened.containerd();
@@ -300,12 +312,7 @@ public final class Engine implements AutoCloseable {
         ContainerRecordStore folder = new ContainerRecordStore(root.resolve("containers"));
         ImageStore store = new ImageStore(containerd, layers, InstantSource.system());
         Volumes volumes = new Volumes(
-                root.resolve("volumes"),
-                volumePlugins,
-                fences.root(),
-                executor,
-                InstantSource.system(),
-                events::publish);
+                volumesDirectory(), volumePlugins, fences.root(), executor, InstantSource.system(), events::publish);
         Networks networks = new Networks(
                 root.resolve("networks"),
                 settings.execRoot(),
@@ -396,6 +403,45 @@ public final class Engine implements AutoCloseable {
         }
     }
 
+    /**
+     * Asks containerd a question that it answers from its database, without waiting for the engine to start.
+     *
+     * @return the condition that describes the failure, if the engine cannot run containers now
+     */
+    public Optional<NodeCondition> probe(Duration timeout) {
+        if (started.isCompletedExceptionally()) {
+            return Optional.of(new NodeCondition(
+                    NodeCondition.Type.RUNTIME_UNAVAILABLE,
+                    "engine",
+                    String.valueOf(started.exceptionNow().getMessage()),
+                    process == null
+                            ? ContainerdRepair.RESTART_DAEMON
+                            : ContainerdRepair.afterFailedStart(settings.dataRoot(), process.log())));
+        }
+        Connections opened = connections;
+        return opened != null && opened.containerd().responds(timeout)
+                ? Optional.empty()
+                : Optional.of(containerdUnavailable());
+    }
+
+    /** Returns the condition of a node whose containerd does not respond. */
+    public NodeCondition containerdUnavailable() {
+        return new NodeCondition(
+                NodeCondition.Type.RUNTIME_UNAVAILABLE,
+                "containerd",
+                "containerd is not responding at " + socket,
+                process == null
+                        ? "restart containerd on this node; containers keep running\nsystemctl restart containerd"
+                        : ContainerdRepair.advice(settings.dataRoot(), process.log()));
+    }
+
+    /** Returns the containers that have a process; needs neither containerd nor a started engine. */
+    public LiveContainers liveContainers() throws IOException {
+        return new LiveContainers(
+                Path.of("/proc"),
+                new ContainerRecordStore(settings.dataRoot().resolve("engine").resolve("containers")));
+    }
+
     /** Returns what happens to the parts of the engine. */
     public EngineEvents events() {
         return events;
@@ -408,6 +454,14 @@ public final class Engine implements AutoCloseable {
     /** Returns the containers; waits for the engine to start. */
     public Containers containers() {
         return started().containers();
+    }
+
+    /** Resolves the user that a container runs as, also before it has started. */
+    public ContainerUser userOf(ContainerRecord container) {
+        return ContainerUser.find(
+                container.getConfig().getUser(),
+                List.of(),
+                new LayeredFileReader(started().context().layers().mounts(container.getId())));
     }
 
     /** Sets the source of image blobs from other nodes of the cluster. */

@@ -1,6 +1,6 @@
 package io.skep.image;
 
-import io.airlift.compress.v3.zstd.ZstdInputStream;
+import io.skep.linux.NativeZstdStream;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,20 +19,26 @@ public enum Compression {
     static final int MAGIC_BYTES = 6;
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** What the strongest level of xz needs is 65 MB. */
-    private static final int XZ_MEMORY_KILOBYTES = 80 << 10;
+    /** The strongest level of xz needs 65 MB of the heap. Running out of heap would stop the daemon. */
+    private static final int XZ_MEMORY_KILOBYTES =
+            (int) (Math.min(80 << 20, Runtime.getRuntime().maxMemory() / 4 * 3) >> 10);
 
     static Compression detect(byte[] beginning) {
         if (startsWith(beginning, 0x1f, 0x8b)) {
             return GZIP;
         }
-        if (startsWith(beginning, 0x28, 0xb5, 0x2f, 0xfd)) {
+        if (startsWith(beginning, 0x28, 0xb5, 0x2f, 0xfd) || isSkippableZstdFrame(beginning)) {
             return ZSTD;
         }
         if (startsWith(beginning, 'B', 'Z', 'h')) {
             return BZIP2;
         }
         return startsWith(beginning, 0xfd, '7', 'z', 'X', 'Z', 0) ? XZ : NONE;
+    }
+
+    /** pzstd starts with one. The low four bits of the magic number are free. */
+    private static boolean isSkippableZstdFrame(byte[] bytes) {
+        return bytes.length > 0 && startsWith(bytes, 0x50 | (bytes[0] & 0x0f), 0x2a, 0x4d, 0x18);
     }
 
     private static boolean startsWith(byte[] bytes, int... wanted) {
@@ -56,7 +62,7 @@ public enum Compression {
         return switch (detect(beginning)) {
             case NONE -> buffered;
             case GZIP -> new GZIPInputStream(buffered, BUFFER_BYTES);
-            case ZSTD -> new ZstdInputStream(buffered);
+            case ZSTD -> NativeZstdStream.open(buffered).orElseGet(() -> new JavaZstdStream(buffered));
             case BZIP2 -> new BZip2CompressorInputStream(buffered, true);
             case XZ -> new XZInputStream(buffered, XZ_MEMORY_KILOBYTES);
         };

@@ -81,7 +81,7 @@ public final class ImageDistribution {
         try {
             tags = registries.forPull(reference, credentials(registryAuth)).tags();
         } catch (RegistryException e) {
-            throw ImagePull.toEngineException(reference, e);
+            throw RegistryFailures.ofPull(reference, e);
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
         }
@@ -170,12 +170,7 @@ public final class ImageDistribution {
         try {
             return registries.login(address, credentials);
         } catch (RegistryException e) {
-            throw new EngineException(
-                    e.kind() == RegistryException.Kind.DENIED
-                            ? EngineException.Kind.UNAUTHORIZED
-                            : EngineException.Kind.INTERNAL,
-                    String.valueOf(e.getMessage()),
-                    e);
+            throw RegistryFailures.ofLogin(e);
         } catch (IOException | IllegalArgumentException e) {
             throw EngineException.internal("login to " + address + " failed: " + e.getMessage(), e);
         }
@@ -205,10 +200,7 @@ public final class ImageDistribution {
             }
             return new Description(DescriptorRecords.of(descriptor), platforms);
         } catch (RegistryException e) {
-            throw switch (e.kind()) {
-                case NOT_FOUND, DENIED -> ImagePull.toEngineException(reference, e);
-                case UNAVAILABLE, INVALID -> EngineException.internal(String.valueOf(e.getMessage()), e);
-            };
+            throw RegistryFailures.ofResolution(reference, e);
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
         }

@@ -91,7 +91,7 @@ final class ImagePull {
         try (ImageFetcher image = fetcher(name, credentials, false, peers.lookup(requestedName))) {
             return pullLocked(image, name, platform, progress);
         } catch (RegistryException e) {
-            throw toEngineException(name, e);
+            throw RegistryFailures.ofPull(name, e);
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
         } finally {
@@ -127,27 +127,6 @@ final class ImagePull {
     /** Returns an image as its registry alone has it; nothing is asked yet. */
     ImageFetcher registryFetcher(Reference name, RegistryCredentials credentials) {
         return fetcher(name, credentials, false, ImagePeers.NONE.lookup(name.canonical()));
-    }
-
-    /** Says it as Docker does. */
-    static EngineException toEngineException(Reference name, RegistryException e) {
-        String message = String.valueOf(e.getMessage());
-        return switch (e.kind()) {
-            case NOT_FOUND ->
-                new EngineException(
-                        EngineException.Kind.NOT_FOUND,
-                        "manifest for " + name.familiar() + " not found: " + message,
-                        e);
-            case DENIED ->
-                message.equals("no basic auth credentials")
-                        ? EngineException.internal(message, e)
-                        : new EngineException(
-                                EngineException.Kind.NOT_FOUND,
-                                "pull access denied for " + name.familiarRepository()
-                                        + ", repository does not exist or may require 'docker login': " + message,
-                                e);
-            case UNAVAILABLE, INVALID -> EngineException.internal(message, e);
-        };
     }
 
     private boolean pullLocked(

@@ -1,30 +1,45 @@
 package io.skep.network;
 
 import io.skep.common.Subnet;
+import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.dns.EmbeddedDnsServer;
-import io.skep.network.overlay.ClusterNetworks;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.Set;
+import java.util.stream.Stream;
 
-/** Resolves DNS names for one container, within the networks that it is attached to. Thread-safe. */
+/**
+ * Resolves DNS names for one container, within the networks that it is attached to. Thread-safe.
+ *
+ * <p>Other containers find a task only while it is healthy, but its health check may call its own service. So until a
+ * task is announced, and after it is withdrawn, its service's names resolve to the task itself.
+ */
 final class ContainerResolver implements EmbeddedDnsServer.Resolver {
+    private static final String TASKS = "tasks.";
+
     private final LiveSandbox client;
     private final SandboxStore sandboxes;
+    private final Networks networks;
     private final NetworkStore store;
-    private final Supplier<ClusterNetworks> cluster;
 
-    /** @param cluster called for swarm networks only */
-    ContainerResolver(
-            LiveSandbox client, SandboxStore sandboxes, NetworkStore store, Supplier<ClusterNetworks> cluster) {
+    ContainerResolver(LiveSandbox client, SandboxStore sandboxes, Networks networks) {
         this.client = client;
         this.sandboxes = sandboxes;
-        this.store = store;
-        this.cluster = cluster;
+        this.networks = networks;
+        this.store = networks.store();
+    }
+
+    @Override
+    public boolean isPreferred(InetAddress address) {
+        String text = Subnet.text(address);
+        return networks.taskNames(client.containerName()).isPresent()
+                && client.endpoints().stream()
+                        .anyMatch(own -> SandboxEndpoints.addresses(own).contains(text) && !isServing(own));
     }
 
     @Override
@@ -58,18 +73,43 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
         if (!hasDns(own)) {
             return List.of();
         }
+        TaskDnsNames task = networks.taskNames(client.containerName()).orElse(null);
+        if (task == null) {
+            return lookUp(own, name);
+        }
+        boolean service = task.isServiceName(own.getNetworkId(), name);
+        boolean tasks =
+                name.startsWith(TASKS) && task.isServiceName(own.getNetworkId(), name.substring(TASKS.length()));
+        if (!(service || tasks) || isServing(own)) {
+            return lookUp(own, name);
+        }
+        Set<InetAddress> found = new LinkedHashSet<>();
+        SandboxEndpoints.addresses(own).forEach(address -> found.add(Subnet.address(address)));
+        // The virtual IP would let another task answer the health check. A list of tasks also serves to find peers.
+        if (!(service && task.virtualIp() && store.isOverlay(own.getNetworkId()))) {
+            found.addAll(lookUp(own, name));
+        }
+        return List.copyOf(found);
+    }
+
+    private boolean isServing(SandboxEndpoint own) {
+        return store.hasSwarmDns(own.getNetworkId())
+                && networks.cluster()
+                        .isServing(own.getNetworkId(), own.getSettings().getEndpointId());
+    }
+
+    /** Resolves a name as all containers on a network do. */
+    private List<InetAddress> lookUp(SandboxEndpoint own, String name) {
         List<InetAddress> found = new ArrayList<>();
         if (store.hasSwarmDns(own.getNetworkId())) {
-            found.addAll(cluster.get().addresses(own.getNetworkId(), name));
+            found.addAll(networks.cluster().addresses(own.getNetworkId(), name));
             if (!found.isEmpty() || store.isOverlay(own.getNetworkId())) {
                 return found;
             }
         }
         for (LiveSandbox live : sandboxes.all()) {
             for (SandboxEndpoint endpoint : live.endpoints()) {
-                if (endpoint.getNetworkId().equals(own.getNetworkId())
-                        && endpoint.getSettings().getDnsNamesList().stream()
-                                .anyMatch(each -> each.equalsIgnoreCase(name))) {
+                if (endpoint.getNetworkId().equals(own.getNetworkId()) && hasName(live, endpoint, name)) {
                     for (String address : SandboxEndpoints.addresses(endpoint)) {
                         found.add(Subnet.address(address));
                     }
@@ -77,6 +117,17 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
             }
         }
         return found;
+    }
+
+    /** A task has its service's current aliases instead of those that its container was created with. */
+    private boolean hasName(LiveSandbox live, SandboxEndpoint endpoint, String name) {
+        EndpointSettings settings = endpoint.getSettings();
+        Stream<String> names = settings.getDnsNamesList().stream();
+        return networks.taskNames(live.containerName())
+                .map(task -> task.isAlias(endpoint.getNetworkId(), name)
+                        || names.filter(each -> !settings.getAliasesList().contains(each))
+                                .anyMatch(name::equalsIgnoreCase))
+                .orElseGet(() -> names.anyMatch(name::equalsIgnoreCase));
     }
 
     @Override
@@ -88,7 +139,7 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
                 continue;
             }
             Optional<String> name = store.hasSwarmDns(own.getNetworkId())
-                    ? cluster.get().name(own.getNetworkId(), address)
+                    ? networks.cluster().name(own.getNetworkId(), address)
                     : Optional.empty();
             if (name.isPresent()) {
                 return Optional.of(name.get() + "." + own.getNetworkName());

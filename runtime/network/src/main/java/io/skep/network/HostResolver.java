@@ -24,6 +24,7 @@ record HostResolver(Path file, Path systemdFile) {
             new HostResolver(Path.of("/etc/resolv.conf"), Path.of("/run/systemd/resolve/resolv.conf"));
 
     private static final Logger LOG = LoggerFactory.getLogger(HostResolver.class);
+    private static final String SYSTEMD_STUB = "127.0.0.53";
 
     /** For clients in the host's network namespace: a local stub is kept, as only it knows split DNS. */
     ResolvConf local() throws IOException {
@@ -31,9 +32,15 @@ record HostResolver(Path file, Path systemdFile) {
         return host.servers().isEmpty() ? behindStub(host) : host;
     }
 
-    /** For clients that cannot reach the host's loopback. */
+    /**
+     * For clients that cannot reach the host's loopback. They do not get the options of systemd-resolved's stub, whose
+     * {@code trust-ad} is safe only with a local server.
+     */
     ResolvConf uplink() throws IOException {
         ResolvConf host = read(file);
+        if (host.servers().equals(List.of(SYSTEMD_STUB)) && Files.exists(systemdFile)) {
+            return read(systemdFile);
+        }
         return host.servers().stream().allMatch(NetworkFiles::isLoopback) ? behindStub(host) : host;
     }
 

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * concurrently.
  */
 public final class LocalNetworking implements Networking, AutoCloseable {
+    private static final int CHECK_ATTEMPTS_MAX = 3;
     private static final Logger LOG = LoggerFactory.getLogger(LocalNetworking.class);
     private static final String HOST_NAMESPACE = "/proc/1/ns/net";
 
@@ -67,10 +68,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         ports = new PortPublisher(networks.host(), store, networks.hostNetwork());
         links = new LegacyLinks(sandboxes, files);
         dns = new SandboxDns(
-                networks.host(),
-                files,
-                live -> new ContainerResolver(live, sandboxes, store, networks::cluster),
-                executor);
+                networks.host(), files, live -> new ContainerResolver(live, sandboxes, networks), executor);
     }
 
     @Override
@@ -134,7 +132,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private AttachResult attachToHost(ContainerRecord container, Sandbox sandbox) throws IOException {
         LiveSandbox live = endpoints.joinHost(sandbox);
         sandboxes.add(live);
-        List<OciMount> mounts = files.write(container, List.of(), false, "127.0.0.1", List.of());
+        List<OciMount> mounts = files.write(container, List.of(), false, false, "127.0.0.1", List.of());
         sandboxes.save(live);
         return new AttachResult("", settingsByNetwork(live), mounts);
     }
@@ -168,11 +166,18 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     private List<OciMount> writeFiles(LiveSandbox live, ContainerRecord container, List<LegacyLink> linked)
             throws IOException {
-        return files.write(container, inHostsFile(live), live.hasDnsServer(), live.hostGateway(), linked);
+        return files.write(
+                container, inHostsFile(live), hasUserNetwork(live), live.hasDnsServer(), live.hostGateway(), linked);
     }
 
     private void writeHostsFile(LiveSandbox live, ContainerRecord container) throws IOException {
-        files.writeHosts(container, inHostsFile(live), live.hostGateway(), links.active(live));
+        files.writeHosts(container, inHostsFile(live), hasUserNetwork(live), live.hostGateway(), links.active(live));
+    }
+
+    private boolean hasUserNetwork(LiveSandbox live) {
+        return live.userEndpoints().stream()
+                .anyMatch(each ->
+                        !each.getNetworkName().equals(LocalNetwork.BRIDGE) && !store.isIngress(each.getNetworkId()));
     }
 
     /** Returns the endpoints that a container's host name resolves to. Others cannot use its ingress address. */
@@ -365,6 +370,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
      * @param allocated the managers' allocations; empty on a worker
      */
     public List<NetworkDiff.Difference> differences(List<AllocatedAddress> allocated) throws IOException {
+        return differences(allocated, CHECK_ATTEMPTS_MAX);
+    }
+
+    /** Starts again, with the containers that are left, if one stops meanwhile. */
+    private List<NetworkDiff.Difference> differences(List<AllocatedAddress> allocated, int attempts)
+            throws IOException {
         NetworkDiff differences = new NetworkDiff(sandboxes.containerNames());
         try {
             new NetworkCheck(networks, sandboxes.directory(), List.copyOf(sandboxes.all()), differences).run(allocated);
@@ -372,6 +383,9 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         } catch (IOException | UncheckedIOException e) {
             Throwable cause = e instanceof UncheckedIOException ? e.getCause() : e;
             if (cause instanceof LinuxException gone && gone.errno() == LinuxException.ENOENT) {
+                if (attempts > 1) {
+                    return differences(allocated, attempts - 1);
+                }
                 return List.of(new NetworkDiff.Difference(
                         "this host",
                         "a container stopped during the check: " + gone.getMessage(),

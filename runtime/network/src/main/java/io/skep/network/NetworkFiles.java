@@ -26,6 +26,7 @@ public final class NetworkFiles {
     /** The address of the embedded DNS server in the container's namespace. */
     static final String EMBEDDED_SERVER = "127.0.0.11";
 
+    private static final String LABEL_SERVICE = "com.docker.swarm.service.name";
     private static final List<String> PUBLIC_SERVERS = List.of("8.8.8.8", "8.8.4.4");
     private static final String LOCAL = """
             127.0.0.1\tlocalhost
@@ -120,12 +121,21 @@ public final class NetworkFiles {
 
     /** Returns a container's DNS configuration: its own settings, else the engine's, else the host's. */
     ResolvConf resolver(HostConfig host) throws IOException {
-        ResolvConf ofHost = host.getNetworkMode().equals("host") ? hostResolver.local() : hostResolver.uplink();
+        ResolvConf ofHost = switch (host.getNetworkMode()) {
+            case "host" -> hostResolver.local();
+            case "", "default", "none", LocalNetwork.BRIDGE -> hostResolver.uplink();
+            default -> {
+                // A user-defined network's embedded server forwards to the host's stub, so the stub's options apply.
+                ResolvConf local = hostResolver.local();
+                yield new ResolvConf(hostResolver.uplink().servers(), local.search(), local.options());
+            }
+        };
         List<String> servers = first(host.getDnsList(), settings.dns(), ofHost.servers());
-        List<String> search = first(host.getDnsSearchList(), settings.dnsSearch(), ofHost.search());
-        List<String> options = first(host.getDnsOptionsList(), settings.dnsOptions(), ofHost.options());
+        List<String> given = first(host.getDnsSearchList(), settings.dnsSearch(), List.of());
         // A single dot takes the search list away.
-        return new ResolvConf(servers, search.equals(List.of(".")) ? List.of() : search, options);
+        List<String> search = given.isEmpty() ? ofHost.search() : given.equals(List.of(".")) ? List.of() : given;
+        List<String> options = first(host.getDnsOptionsList(), settings.dnsOptions(), ofHost.options());
+        return new ResolvConf(servers, search, options);
     }
 
     private static List<String> first(List<String> ofContainer, List<String> ofEngine, List<String> host) {
@@ -136,6 +146,7 @@ public final class NetworkFiles {
     List<OciMount> write(
             ContainerRecord container,
             List<SandboxEndpoint> endpoints,
+            boolean userNetwork,
             boolean embeddedDns,
             String gateway,
             List<LegacyLink> links)
@@ -143,7 +154,7 @@ public final class NetworkFiles {
         Path own = containers.directory(container.getId());
         Files.createDirectories(own);
         boolean host = container.getHostConfig().getNetworkMode().equals("host");
-        writeHosts(container, endpoints, gateway, links);
+        writeHosts(container, endpoints, userNetwork, gateway, links);
         Files.writeString(
                 own.resolve("hostname"),
                 (container.getConfig().getHostname().isEmpty()
@@ -157,7 +168,7 @@ public final class NetworkFiles {
                 options.add("ndots:0");
             }
             resolver = new ResolvConf(List.of(EMBEDDED_SERVER), resolver.search(), options);
-        } else if (!host) {
+        } else if (!host && container.getHostConfig().getDnsCount() == 0) {
             List<String> reachable = resolver.servers().stream()
                     .filter(each -> !isLoopback(each))
                     .toList();
@@ -173,9 +184,17 @@ public final class NetworkFiles {
         return containers.read(containerId);
     }
 
-    /** Rewrites only the hosts file, after a change of a running container's networks or of a link's address. */
+    /**
+     * Rewrites only the hosts file, after a change of a running container's networks or of a link's address.
+     *
+     * @param userNetwork whether the container is on a user-defined network
+     */
     synchronized void writeHosts(
-            ContainerRecord container, List<SandboxEndpoint> endpoints, String gateway, List<LegacyLink> links)
+            ContainerRecord container,
+            List<SandboxEndpoint> endpoints,
+            boolean userNetwork,
+            String gateway,
+            List<LegacyLink> links)
             throws IOException {
         Path file = containers.directory(container.getId()).resolve("hosts");
         HostConfig host = container.getHostConfig();
@@ -211,9 +230,8 @@ public final class NetworkFiles {
                     .append('\n');
         }
         Config config = container.getConfig();
-        String names = config.getDomainname().isEmpty()
-                ? config.getHostname()
-                : config.getHostname() + "." + config.getDomainname() + " " + config.getHostname();
+        String full = config.getHostname() + (config.getDomainname().isEmpty() ? "" : "." + config.getDomainname());
+        String names = full.contains(".") ? full + " " + full.substring(0, full.indexOf('.')) : full;
         for (SandboxEndpoint endpoint : endpoints) {
             for (String address : List.of(
                     endpoint.getSettings().getIpAddress(),
@@ -223,7 +241,27 @@ public final class NetworkFiles {
                 }
             }
         }
+        if (!userNetwork) {
+            text.append(serviceEntry(container, endpoints));
+        }
         Files.writeString(file, text);
+    }
+
+    /**
+     * Returns the line by which a task without a user-defined network reaches itself by its service's name, or the
+     * empty string. All other tasks have that from DNS.
+     */
+    private static String serviceEntry(ContainerRecord container, List<SandboxEndpoint> endpoints) {
+        String service = container.getConfig().getLabelsOrDefault(LABEL_SERVICE, "");
+        if (service.isEmpty()
+                || endpoints.isEmpty()
+                || !EndpointValidator.isTask(container)
+                || container.getHostConfig().getExtraHostsList().stream()
+                        .anyMatch(extra -> extra.substring(0, separator(extra)).equalsIgnoreCase(service))) {
+            return "";
+        }
+        String address = endpoints.getFirst().getSettings().getIpAddress();
+        return address.isEmpty() ? "" : address + "\t" + service + " tasks." + service + "\n";
     }
 
     /** Returns where the name ends in such as {@code name:10.0.0.1} or {@code name=::1}. */

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -73,6 +74,7 @@ public final class Networks implements AutoCloseable {
     private final Path clusterDirectory;
     private final DataPathMonitor dataPath;
     private volatile @Nullable ClusterNetworks cluster;
+    private final Map<String, TaskDnsNames> taskNames = new ConcurrentHashMap<>();
     private volatile SwarmNetworkAttacher attacher = SwarmNetworkAttacher.NONE;
 
     /**
@@ -181,6 +183,15 @@ public final class Networks implements AutoCloseable {
     /** Sets the source of swarm network attachments for standalone containers. */
     public void attacher(SwarmNetworkAttacher next) {
         attacher = next;
+    }
+
+    /** Sets the names that a task's container has from its service; null when the task is gone. */
+    public void setTaskNames(String containerName, @Nullable TaskDnsNames names) {
+        taskNames.compute(containerName, (_, _) -> names);
+    }
+
+    Optional<TaskDnsNames> taskNames(String containerName) {
+        return Optional.ofNullable(taskNames.get(containerName));
     }
 
     SwarmNetworkAttacher attacher() {

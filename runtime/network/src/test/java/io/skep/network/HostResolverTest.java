@@ -120,4 +120,16 @@ final class HostResolverTest {
                         .servers())
                 .containsExactly("127.0.0.53");
     }
+
+    @Test
+    void theOptionsOfTheStubApplyOnlyWhereTheStubAnswers() throws IOException {
+        Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.53\noptions edns0 trust-ad\nsearch .\n");
+        Files.writeString(folder.resolve("uplink"), "nameserver 192.168.1.1\nsearch .\n");
+        HostConfig.Builder host = HostConfig.newBuilder();
+        assertThat(files().resolver(host.setNetworkMode("bridge").build()).text())
+                .isEqualTo("nameserver 192.168.1.1\nsearch .\n");
+        assertThat(files().resolver(host.addDnsSearch(".").build()).search()).isEmpty();
+        assertThat(files().resolver(host.setNetworkMode("back").build()).options())
+                .containsExactly("edns0", "trust-ad");
+    }
 }

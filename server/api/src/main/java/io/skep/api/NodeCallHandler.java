@@ -9,6 +9,7 @@ import io.skep.api.backend.EngineProvider;
 import io.skep.api.distribution.RegistryReplicationEndpoints;
 import io.skep.api.engine.BuildEndpoints;
 import io.skep.api.engine.ContainerList;
+import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
@@ -19,6 +20,7 @@ import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
+import io.skep.registry.files.FileTreePeers;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
 import io.skep.wire.NodeRequest;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * local socket, and also image blobs and builds for this node's platform.
  *
  * <p>The manager that received the request has already authorized it. Registry requests from other nodes arrive the
- * same way and can reach only the registry.
+ * same way and can reach only the registry and their tasks' file trees.
  */
 public final class NodeCallHandler {
     private static final Logger LOG = LoggerFactory.getLogger(NodeCallHandler.class);
@@ -70,12 +72,7 @@ public final class NodeCallHandler {
             NodeRequest first = messages.read();
             if (first != null) {
                 NodeCallInput input = new NodeCallInput(messages, first);
-                String client = first.getRegistryClientId();
-                handle(
-                        client.isEmpty() ? forManagers : Routes.registryFor(client, self, engineProvider),
-                        first,
-                        input,
-                        messages);
+                handle(router(self, first), first, input, messages);
                 messages.write(NodeAnswer.newBuilder().setEnd(true).build());
                 messages.halfClose();
                 // To hang up here would cut off what is on its way.
@@ -88,6 +85,16 @@ public final class NodeCallHandler {
         } finally {
             messages.cancel();
         }
+    }
+
+    private Router router(SwarmNode self, NodeRequest first) {
+        String client = first.getRegistryClientId();
+        if (!client.isEmpty()) {
+            return Routes.registryFor(client, self, engineProvider);
+        }
+        return first.getUri().startsWith(FileTreePeers.PATH)
+                ? new FileTreeNodeEndpoints(self).forManagers()
+                : forManagers;
     }
 
     private static void handle(

@@ -21,6 +21,8 @@ import io.skep.api.engine.ExecEndpoints;
 import io.skep.api.engine.ImageEndpoints;
 import io.skep.api.engine.StatsEndpoints;
 import io.skep.api.engine.VolumeEndpoints;
+import io.skep.api.files.FileTreeEndpoints;
+import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.remote.ClusterBuildNodes;
@@ -42,6 +44,7 @@ import io.skep.api.swarm.TaskEndpoints;
 import io.skep.api.system.ConditionEndpoints;
 import io.skep.api.system.EventBuffer;
 import io.skep.api.system.EventEndpoints;
+import io.skep.api.system.FeatureEndpoints;
 import io.skep.api.system.NetworkCheckEndpoints;
 import io.skep.api.system.SystemEndpoints;
 import io.skep.api.system.UnsupportedEndpoints;
@@ -51,14 +54,19 @@ import io.skep.api.volume.VolumeSurveyor;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.explain.CallerHints;
+import io.skep.control.explain.Explanation.Hint;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RegistryPermissions;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
+import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -73,10 +81,13 @@ public final class Routes {
         Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
         new ClusterVolumeEndpoints(new ClusterProvider(node), surveyor, () -> true).addTo(router);
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
-        new RegistryAdminEndpoints(new ClusterProvider(node), node.registryPeers()).addTo(router);
+        new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
-        new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity()).addTo(router);
-        new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true).addTo(router);
+        new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity(), (_, hint) -> hint).addTo(router);
+        new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint)
+                .addTo(router);
+        new FileTreeEndpoints(node, _ -> true).addTo(router);
+        new FeatureEndpoints(node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
@@ -97,20 +108,32 @@ public final class Routes {
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
         // Copies are counted on all managers, also on those that the caller does not see.
-        new RegistryAdminEndpoints(new ClusterProvider(seen), node.registryPeers()).addTo(router);
+        new RegistryAdminEndpoints(new ClusterProvider(seen), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, new EventVisibility(node, caller)).addTo(router);
+        BiFunction<ClusterState, Hint, Hint> hints =
+                (state, hint) -> CallerHints.adapt(state, CallerPermissions.of(node.access(), caller), hint);
         new WhyEndpoints(
                         new ClusterProvider(node),
                         state ->
-                                AuthorizedView.of(state, CallerPermissions.of(CallerPermissions.access(state), caller)))
+                                AuthorizedView.of(state, CallerPermissions.of(CallerPermissions.access(state), caller)),
+                        hints)
                 .addTo(router);
         // Without a quorum the state may be older than the rules.
         new StatusEndpoints(
                         node,
                         engine.hostname(),
                         state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
-                        isAdministrator)
+                        isAdministrator,
+                        hints)
                 .addTo(router);
+        new FileTreeEndpoints(
+                        node,
+                        stack -> CallerPermissions.of(node.access(), caller)
+                                        .roleForStack(stack)
+                                        .getNumber()
+                                >= Role.OPERATOR_VALUE)
+                .addTo(router);
+        new FeatureEndpoints(node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;
@@ -124,7 +147,7 @@ public final class Routes {
         return router;
     }
 
-    /** Returns the cluster's registry alone, for another node. */
+    /** Returns the cluster's registry and the file trees of its tasks, for another node. */
     static Router registryFor(String nodeId, SwarmNode node, EngineProvider engine) {
         Router router = new Router();
         ClusterProvider clusterProvider = new ClusterProvider(node);
@@ -134,6 +157,7 @@ public final class Routes {
                         engine,
                         RegistryPermissions.ofNode(() -> RegistryEndpoints.latestState(clusterProvider), nodeId))
                 .addTo(router);
+        new FileTreeNodeEndpoints(node).addForNode(router, nodeId);
         router.add("GET", RemoteRegistry.SETTINGS, _ -> {
             var _ = engine.engine();
             return new Reply.Buffered(

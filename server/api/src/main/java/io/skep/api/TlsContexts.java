@@ -6,6 +6,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.linux.NativeTlsCiphers;
 import java.time.InstantSource;
 import javax.net.ssl.SSLException;
 
@@ -29,6 +30,8 @@ public final class TlsContexts {
     /** As {@link #server(TlsMaterial, boolean)}, with the clock that client certificates are checked against. */
     public static SslContext server(TlsMaterial material, boolean verifyClients, InstantSource clock)
             throws SSLException {
+        // Images, build contexts and volume data pass through the API.
+        NativeTlsCiphers.install();
         TlsIdentity identity = new TlsIdentity(material, clock);
         SslContextBuilder builder = SslContextBuilder.forServer(identity.keyManager())
                 .sslProvider(SslProvider.JDK)

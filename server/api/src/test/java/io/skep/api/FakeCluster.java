@@ -292,6 +292,11 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
     }
 
     @Override
+    public Instant now() {
+        return Instant.now();
+    }
+
+    @Override
     public List<Member> members() {
         return List.of(new Member(MANAGER_ID, "10.0.0.1:2377", true, true, true));
     }

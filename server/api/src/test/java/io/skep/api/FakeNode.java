@@ -6,12 +6,16 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
+import io.skep.registry.files.FileTreePeers;
+import io.skep.registry.files.FileTreeStore;
+import io.skep.registry.files.ManagerFileTrees;
 import io.skep.wire.Access;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +41,15 @@ public final class FakeNode implements SwarmNode {
                         .setNodeId(nodeId)
                         .setAddr(address + ":2377")
                         .build()));
+    }
+
+    /** Set by the tests that store file trees. */
+    public volatile @Nullable FileTreeStore fileTreeStore;
+
+    @Override
+    public ManagerFileTrees fileTrees() {
+        return new ManagerFileTrees(
+                Objects.requireNonNull(fileTreeStore), new FileTreePeers(() -> status.nodeId(), this::cluster));
     }
 
     @Override

@@ -12,10 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.Signature;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
@@ -41,6 +39,9 @@ public final class TokenRegistry implements AutoCloseable {
     /** A repository that nobody may use any more. */
     public volatile String hidden = "";
 
+    /** Whether clients without credentials may pull the repositories outside {@code private/}. */
+    public volatile boolean allowsAnonymousPulls;
+
     private final HttpServer tokens;
     private final Process registry;
     private final PrivateKey key;
@@ -53,30 +54,22 @@ public final class TokenRegistry implements AutoCloseable {
      * @param host address of this machine under which they are reached
      */
     public TokenRegistry(Path folder, String host) throws IOException, InterruptedException, GeneralSecurityException {
-        Process made = new ProcessBuilder(
-                        "openssl",
-                        "req",
-                        "-x509",
-                        "-newkey",
-                        "rsa:2048",
-                        "-nodes",
-                        "-subj",
-                        "/CN=tokens",
-                        "-keyout",
-                        "key.pem",
-                        "-out",
-                        "cert.pem")
-                .directory(folder.toFile())
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        if (made.waitFor() != 0) {
-            throw new IOException("openssl made no certificate");
-        }
-        certificate = inside(folder.resolve("cert.pem"));
-        key = KeyFactory.getInstance("RSA")
-                .generatePrivate(
-                        new PKCS8EncodedKeySpec(Base64.getDecoder().decode(inside(folder.resolve("key.pem")))));
-        tokens = HttpServer.create(new InetSocketAddress(host, 0), 0);
+        this(folder, host, new TestCertificate(folder, "IP:" + host), false);
+    }
+
+    /** Starts both with TLS. */
+    public static TokenRegistry withTls(Path folder, String host, TestCertificate certificate)
+            throws IOException, GeneralSecurityException {
+        return new TokenRegistry(folder, host, certificate, true);
+    }
+
+    private TokenRegistry(Path folder, String host, TestCertificate certificate, boolean tls)
+            throws IOException, GeneralSecurityException {
+        this.certificate =
+                Base64.getEncoder().encodeToString(certificate.certificate().getEncoded());
+        key = certificate.key();
+        InetSocketAddress anyPort = new InetSocketAddress(host, 0);
+        tokens = tls ? certificate.server(anyPort) : HttpServer.create(anyPort, 0);
         tokens.createContext("/token", this::answer);
         tokens.start();
         int port;
@@ -93,14 +86,21 @@ public final class TokenRegistry implements AutoCloseable {
                     rootdirectory: %s
                 http:
                   addr: %s
+                  tls: {%s}
                 auth:
                   token:
-                    realm: http://%s:%d/token
+                    realm: %s://%s:%d/token
                     service: hive
                     issuer: queen
                     rootcertbundle: %s
                 """.formatted(
-                folder.resolve("data"), address, host, tokens.getAddress().getPort(), folder.resolve("cert.pem")));
+                        folder.resolve("data"),
+                        address,
+                        tls ? "certificate: " + certificate.certificateFile() + ", key: " + certificate.keyFile() : "",
+                        tls ? "https" : "http",
+                        host,
+                        tokens.getAddress().getPort(),
+                        certificate.certificateFile()));
         registry = new ProcessBuilder(
                         "docker-registry", "serve", folder.resolve("config.yml").toString())
                 .redirectErrorStream(true)
@@ -116,13 +116,6 @@ public final class TokenRegistry implements AutoCloseable {
                 Thread.onSpinWait();
             }
         }
-    }
-
-    /** Returns the base64 inside a PEM file. */
-    private static String inside(Path file) throws IOException {
-        return Files.readAllLines(file).stream()
-                .filter(line -> !line.startsWith("-----"))
-                .collect(Collectors.joining());
     }
 
     private void answer(HttpExchange exchange) throws IOException {
@@ -148,6 +141,9 @@ public final class TokenRegistry implements AutoCloseable {
         } else if (REFRESH_TOKEN.equals(form.get("refresh_token"))) {
             asked.add("token " + scope);
             text = answer("access_token", token(scope), false);
+        } else if (allowsAnonymousPulls && shown == null && !form.containsKey("refresh_token")) {
+            asked.add("anonymous " + scope);
+            text = answer("token", token(publicPulls(scope)), false);
         } else {
             status = 401;
             text = "{\"errors\":[{\"code\":\"UNAUTHORIZED\",\"message\":\"no such bee\"}]}"
@@ -156,6 +152,13 @@ public final class TokenRegistry implements AutoCloseable {
         exchange.sendResponseHeaders(status, text.length);
         exchange.getResponseBody().write(text);
         exchange.close();
+    }
+
+    private static String publicPulls(String scope) {
+        return Arrays.stream(scope.split(" ", -1))
+                .filter(each -> each.startsWith("repository:") && !each.startsWith("repository:private/"))
+                .map(each -> each.substring(0, each.lastIndexOf(':')) + ":pull")
+                .collect(Collectors.joining(" "));
     }
 
     /** @param field the token has another name for those who show a token */

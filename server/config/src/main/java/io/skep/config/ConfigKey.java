@@ -176,6 +176,13 @@ enum ConfigKey {
             Type.STRINGS,
             "ADDRESS|CIDR",
             "client that may query the LAN DNS server, in addition to private networks"),
+    LAN_INTERFACE(
+            "lan-interface",
+            "",
+            "--lan-interface",
+            Type.STRING,
+            "INTERFACE",
+            "interface on which LAN DNS listens, and whose addresses it returns (default: the advertised one)"),
     SWARM_DEFAULT_ADVERTISE_ADDR(
             "swarm-default-advertise-addr",
             "",

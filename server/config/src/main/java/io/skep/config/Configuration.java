@@ -111,8 +111,9 @@ public record Configuration(
      *
      * @param domain the DNS domain in lower case; empty if LAN DNS is disabled
      * @param clients the subnets that may query, in addition to private networks
+     * @param interfaceName the interface on the LAN; empty for the one that has the advertised address
      */
-    public record Lan(String domain, List<Subnet> clients) {
+    public record Lan(String domain, List<Subnet> clients, String interfaceName) {
         public Lan {
             clients = List.copyOf(clients);
         }

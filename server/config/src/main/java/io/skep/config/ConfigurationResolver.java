@@ -309,7 +309,18 @@ final class ConfigurationResolver {
                         ConfigKey.LAN_CLIENTS,
                         text -> text.contains("/")
                                 ? Subnet.parse(text).network()
-                                : new Subnet(ipAddress(text), ipAddress(text).getAddress().length * 8)));
+                                : new Subnet(ipAddress(text), ipAddress(text).getAddress().length * 8)),
+                convert(
+                        ConfigKey.LAN_INTERFACE,
+                        single(ConfigKey.LAN_INTERFACE, "", DEFAULT),
+                        ConfigurationResolver::interfaceName));
+    }
+
+    private static String interfaceName(String text) {
+        if (!text.matches("[^/:\\s]{0,15}") || text.matches("\\d+(\\.\\d+){3}")) {
+            throw new IllegalArgumentException("expected the name of an interface, such as eth0");
+        }
+        return text;
     }
 
     /** Reads the name of a domain, which people write with a dot at either end too. */

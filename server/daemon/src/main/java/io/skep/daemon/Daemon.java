@@ -166,8 +166,15 @@ final class Daemon {
         ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy()));
         // Closed before the API server, so that requests are still served during the leadership transfer.
         register("node", node);
-        node.start();
         EngineExecutor tasks = executor;
+        if (tasks != null) {
+            tasks.setFileTrees(node.taskFileTrees());
+        }
+        node.start();
+        schedule(GossipMonitor.PERIOD, new GossipMonitor(node, engine)::check);
+        if (engine != null && tasks != null) {
+            schedule(ReadinessProbe.PERIOD, new ReadinessMonitor(engine, tasks)::check);
+        }
         if (engine != null
                 && tasks != null
                 && configuration.engine().diskGc().orElseGet(dataFolder::collectsGarbageByDefault)) {
@@ -179,8 +186,8 @@ final class Daemon {
                         : tasks.serviceImages();
             });
         }
-        BackupScheduler backups =
-                register("backup scheduler", new BackupScheduler(restic, conditions, Clock.systemUTC()));
+        BackupScheduler backups = register(
+                "backup scheduler", new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())));
         schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
         if (configuration.metrics().isPresent()) {
             Configuration.Metrics metrics = configuration.metrics().get();
@@ -196,6 +203,10 @@ final class Daemon {
             }
         });
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
+    }
+
+    private static Instant clusterTime(@Nullable ClusterAccess cluster) {
+        return cluster == null ? Instant.now() : cluster.now();
     }
 
     private void serveMetrics(HostAndPort address, MetricSources sources) throws StartException {
@@ -259,6 +270,7 @@ final class Daemon {
                 swarm.defaultAdvertiseAddress(),
                 swarm.advertiseAddress(),
                 swarm.managers().stream().map(HostAndPort::toString).toList(),
+                configuration.lan().interfaceName(),
                 lanNames(),
                 new NodeCallHandler(engine, configuration.dataRoot())::handle,
                 swarm.dockerDataRoot(),
@@ -278,6 +290,7 @@ final class Daemon {
                 new LanDnsService(
                         lan.domain(),
                         lan.clients(),
+                        lan.interfaceName(),
                         configuration.engine().networks().dns()));
         schedule(LAN_CHECK, names::refreshAddresses);
         return names;

@@ -93,7 +93,8 @@ final class DiskSpaceMonitor {
                 NodeCondition.Type.DISK_FULL,
                 directory.toString(),
                 "the disk that holds " + directory + " is full or nearly full",
-                "free space on this node, for example by removing unused images and build cache\n"
+                "free space on this node; if containerd is not running, delete other files first, such as old logs"
+                        + " (journalctl --vacuum-size=50M), because these commands need it\n"
                         + "docker image prune --all\ndocker builder prune");
     }
 }

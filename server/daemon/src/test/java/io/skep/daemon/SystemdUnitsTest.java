@@ -45,8 +45,10 @@ class SystemdUnitsTest {
 
     /** Containers inherit them. */
     @Test
-    void theServiceSetsNoLimitsForProcesses() throws Exception {
-        assertThat(Files.readAllLines(UNITS.resolve("skepd.service"))).noneMatch(line -> line.startsWith("Limit"));
+    void theServiceChangesOnlyTheLimitOfProcesses() throws Exception {
+        assertThat(Files.readAllLines(UNITS.resolve("skepd.service")))
+                .filteredOn(line -> line.startsWith("Limit"))
+                .containsExactly("LimitNPROC=infinity");
     }
 
     @Test

@@ -17,7 +17,10 @@ import java.util.function.Predicate;
  *
  * <p>An address is replaced by the new address of the same interface. Only at start may the node change to another
  * interface: later, the remaining one is more likely a VPN than the LAN. An address that was never the host's own
- * (NAT), or that the configuration names, is never replaced. Used by one thread at a time.
+ * (NAT), or that the configuration names, is never replaced.
+ *
+ * <p>A floating address, such as keepalived's, is never chosen. It is a static address that the interface has had
+ * beside the node's own, or that has no subnet. Used by one thread at a time.
  */
 final class AddressFollower {
     private static final String CHOOSE =
@@ -27,8 +30,11 @@ final class AddressFollower {
     private final String configuredDefault;
     private final Predicate<InetAddress> isLocal;
 
-    /** Other addresses that the host had at start, such as a floating one: none of them is a new lease. */
+    /** Other addresses that the host had at start: none of them is a new lease. */
     private final Set<InetAddress> unrelated = new HashSet<>();
+
+    /** Kept while they are on another host, because they may return before a lease does. */
+    private final Set<InetAddress> floating = new HashSet<>();
 
     /**
      * Makes a follower.
@@ -58,7 +64,38 @@ final class AddressFollower {
             unrelated.remove(location.advertise().host());
             unrelated.remove(location.dataPath());
         }
+        return noteFloating(location, host);
+    }
+
+    private NodeLocation noteFloating(NodeLocation location, SwarmAddresses host) {
+        if (location.problems().isEmpty()) {
+            floating.addAll(otherStaticAddresses(location.setup(), host));
+        }
         return location;
+    }
+
+    /** Returns the static addresses of the followed interfaces, apart from those that the node uses. */
+    private static Set<InetAddress> otherStaticAddresses(Setup setup, SwarmAddresses host) {
+        Set<InetAddress> others = new HashSet<>();
+        host.interfaces().stream()
+                .filter(each -> each.name().equals(setup.advertiseInterface())
+                        || each.name().equals(setup.dataPathInterface()))
+                .forEach(each -> others.addAll(each.addresses()));
+        others.removeAll(host.leased());
+        others.remove(advertised(setup, host).host());
+        host.dataPath(setup.dataPathAddress()).ifPresent(others::remove);
+        return others;
+    }
+
+    private static HostPort advertised(Setup setup, SwarmAddresses host) {
+        return host.advertise(setup.advertiseAddress(), "", host.listen(setup.listenAddress()));
+    }
+
+    private SwarmAddresses withoutFloating(Setup setup, SwarmAddresses host) {
+        Set<InetAddress> hidden = otherStaticAddresses(setup, host);
+        hidden.removeIf(
+                address -> !floating.contains(address) && !host.withoutSubnet().contains(address));
+        return host.without(hidden);
     }
 
     /** Finds the addresses to continue with after those of the host have changed. */
@@ -67,21 +104,22 @@ final class AddressFollower {
         unrelated.removeIf(address -> host.interfaceOf(address).isEmpty());
         boolean kept =
                 isLocal.test(before.advertise().host()) || !before.setup().advertiseIsLocal();
-        return locate(before.setup(), host, false, kept ? "" : configured);
+        return noteFloating(locate(before.setup(), host, false, kept ? "" : configured), host);
     }
 
     private NodeLocation locate(Setup setup, SwarmAddresses host, boolean atStart, String wanted) {
         List<NodeCondition> problems = new ArrayList<>();
         HostPort listen = host.listen(setup.listenAddress());
-        HostPort before = host.advertise(setup.advertiseAddress(), "", listen);
+        HostPort before = advertised(setup, host);
+        SwarmAddresses eligible = withoutFloating(setup, host);
         HostPort wildcard = new HostPort(new InetSocketAddress(0).getAddress(), before.port());
         HostPort advertise = before;
         if (!wanted.isEmpty()) {
-            advertise = tryAdvertise(host, wanted, "", wildcard).orElse(before);
+            advertise = tryAdvertise(eligible, wanted, "", wildcard).orElse(before);
         } else if (setup.advertiseIsLocal() && !isLocal.test(before.host())) {
-            advertise = successor(before.host(), setup.advertiseInterface(), host)
+            advertise = successor(before.host(), setup.advertiseInterface(), eligible)
                     .map(next -> new HostPort(next, before.port()))
-                    .or(() -> atStart ? tryAdvertise(host, "", configuredDefault, wildcard) : Optional.empty())
+                    .or(() -> atStart ? tryAdvertise(eligible, "", configuredDefault, wildcard) : Optional.empty())
                     .orElse(before);
         }
         boolean lost = advertise.equals(before) && setup.advertiseIsLocal() && !isLocal.test(before.host());
@@ -114,7 +152,7 @@ final class AddressFollower {
             return setup.withDataPath(
                     setup.dataPathAddress(), host.interfaceOf(address).orElse(name));
         }
-        Optional<InetAddress> next = successor(address, name, host);
+        Optional<InetAddress> next = successor(address, name, withoutFloating(setup, host));
         if (next.isEmpty()) {
             problems.add(lost(
                     "data path",
@@ -139,7 +177,11 @@ final class AddressFollower {
         List<InetAddress> candidates = host.addressesLike(lost, interfaceName).stream()
                 .filter(address -> !unrelated.contains(address))
                 .toList();
-        return candidates.size() == 1 ? Optional.of(candidates.getFirst()) : Optional.empty();
+        // After a restart, a floating address with a subnet differs from the lease only in that it is static.
+        List<InetAddress> leased =
+                candidates.stream().filter(host.leased()::contains).toList();
+        List<InetAddress> best = leased.isEmpty() ? candidates : leased;
+        return best.size() == 1 ? Optional.of(best.getFirst()) : Optional.empty();
     }
 
     private static String reasonNotReplaced(InetAddress lost, String interfaceName, SwarmAddresses host) {

@@ -45,7 +45,11 @@ record ClusterTakeover(
         transaction.put(
                 Kind.NODE,
                 ClusterBootstrap.managerNode(
-                        identity, request, chain, cluster.getVXLANUDPPort(), NodeSpec.Availability.ACTIVE));
+                                identity, request, chain, cluster.getVXLANUDPPort(), NodeSpec.Availability.ACTIVE)
+                        .toBuilder()
+                        // The host may have been a node of the lost cluster.
+                        .setVolumesUnreported(state.volumes().size() > 0)
+                        .build());
         return new ClusterTakeover(
                 NodeCredentials.accept(authority.trustRoot(), chain, request, now),
                 ClusterBootstrap.unlockKeyOf(cluster),

@@ -3,19 +3,22 @@ package io.skep.node;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.control.explain.ClusterConditions;
+import io.skep.control.model.TaskLimit;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
 import java.util.List;
 
-/** The part of a node's description that only Skep managers read: feature level, routes and conditions. */
+/** The part of a node's description that only Skep managers read: feature level, task limit, routes and conditions. */
 final class HostReport {
     private HostReport() {}
 
     static NodeDescription.Builder addTo(NodeDescription.Builder description, NodeConditions conditions) {
         return description
                 .setFeatureLevel(FeatureLevel.CURRENT)
+                .setTaskLimit(TaskLimit.ofHeap(Runtime.getRuntime().maxMemory()))
                 .addAllRoutes(HostRoutes.read())
+                .addAllHostAddresses(HostAddresses.read())
                 .addAllConditions(
                         conditions.all().stream().map(ConditionReports::of).toList());
     }

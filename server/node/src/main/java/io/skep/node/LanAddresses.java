@@ -21,19 +21,24 @@ final class LanAddresses {
     private LanAddresses() {}
 
     /**
-     * Returns the address that a node advertises, and after it the others of the same link that last.
+     * Returns the lasting addresses of the LAN interface, the advertised one first.
      *
-     * @return nothing when it is on no link, as behind a router that translates
+     * @param lanInterface {@code lan-interface}; empty for the interface that has the advertised address
+     * @return nothing if there is no such interface, as behind NAT
      */
-    static List<InetAddress> onSameInterface(InetAddress advertised) {
+    static List<InetAddress> find(String lanInterface, InetAddress advertised) {
         try {
-            NetworkInterface link = NetworkInterface.getByInetAddress(advertised);
+            NetworkInterface link = lanInterface.isEmpty()
+                    ? NetworkInterface.getByInetAddress(advertised)
+                    : NetworkInterface.getByName(lanInterface);
             if (link == null) {
                 return List.of();
             }
             List<String> passing = unstableAddresses();
             List<InetAddress> found = new ArrayList<>();
-            found.add(InetAddress.getByAddress(advertised.getAddress()));
+            if (link.inetAddresses().anyMatch(advertised::equals)) {
+                found.add(InetAddress.getByAddress(advertised.getAddress()));
+            }
             link.inetAddresses()
                     .filter(each -> !each.isLinkLocalAddress() && !each.equals(advertised))
                     .filter(each -> !passing.contains(HexFormat.of().formatHex(each.getAddress())))

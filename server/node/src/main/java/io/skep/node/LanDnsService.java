@@ -30,12 +30,20 @@ public final class LanDnsService implements AutoCloseable {
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final List<InetAddress> nameServers;
     private final LanDnsServer server;
+    private final String lanInterface;
+    private boolean warned;
     private ClusterNames told = ClusterNames.getDefaultInstance();
     private @Nullable InetAddress advertised;
     private List<InetAddress> own = List.of();
 
-    /** @param nameServers addresses of those that know all other names, before those of this host */
-    public LanDnsService(String domain, List<Subnet> clients, List<String> nameServers) {
+    /**
+     * Creates a service that does not listen yet.
+     *
+     * @param lanInterface the interface to listen on; empty for the one that has the advertised address
+     * @param nameServers the servers for all other names, asked before those of this host
+     */
+    public LanDnsService(String domain, List<Subnet> clients, String lanInterface, List<String> nameServers) {
+        this.lanInterface = lanInterface;
         this.nameServers = nameServers.stream().map(Subnet::address).toList();
         this.server = new LanDnsServer(domain, clients, this::resolvers, executor);
     }
@@ -74,7 +82,14 @@ public final class LanDnsService implements AutoCloseable {
     /** Looks which addresses this node has now. */
     public synchronized void refreshAddresses() {
         InetAddress address = advertised;
-        List<InetAddress> now = address == null ? List.of() : LanAddresses.onSameInterface(address);
+        List<InetAddress> now = address == null ? List.of() : LanAddresses.find(lanInterface, address);
+        boolean missing = address != null && now.isEmpty() && !lanInterface.isEmpty();
+        if (missing && !warned) {
+            LOG.warn(
+                    "lan dns: not listening: interface {} is missing or has no address; check lan-interface",
+                    lanInterface);
+        }
+        warned = missing;
         if (!now.equals(own)) {
             own = now;
             publish();

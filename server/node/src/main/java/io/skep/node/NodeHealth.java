@@ -9,6 +9,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,7 @@ final class NodeHealth {
     private static final Duration UNREACHABLE_GRACE_PERIOD = Duration.ofSeconds(15);
 
     private final NodeConditions conditions;
+    private final long startNanos = System.nanoTime();
     private volatile boolean connected;
     private volatile String duplicate = "";
     private volatile boolean unreachable;
@@ -82,7 +84,16 @@ final class NodeHealth {
                             duplicate,
                             "if this host is the copy, leave the swarm and join again as a new node:\ndocker swarm leave --force"));
         }
-        if (unreachable && System.nanoTime() - reachedNanos > UNREACHABLE_GRACE_PERIOD.toNanos()) {
+        if (manager == null
+                && !connected
+                && known.isEmpty()
+                && System.nanoTime() - startNanos > UNREACHABLE_GRACE_PERIOD.toNanos()) {
+            addresses.add(new NodeCondition(
+                    NodeCondition.Type.ADDRESS,
+                    MANAGERS,
+                    "no manager's address is known, because swarm/state.json is empty or damaged",
+                    "list a manager's address under \"swarm-managers\" in daemon.json and restart skepd"));
+        } else if (unreachable && System.nanoTime() - reachedNanos > UNREACHABLE_GRACE_PERIOD.toNanos()) {
             if (manager == null) {
                 String tried =
                         known.stream().map(Peer::getAddr).distinct().sorted().collect(Collectors.joining(", "));
@@ -107,6 +118,15 @@ final class NodeHealth {
     }
 
     private static List<NodeCondition> failureOf(Manager manager) {
+        Optional<String> unwritable = manager.checkLog();
+        if (unwritable.isPresent()) {
+            return List.of(new NodeCondition(
+                    NodeCondition.Type.MANAGER_FAILED,
+                    "",
+                    "this manager cannot write its Raft log, so it does not count toward the quorum: "
+                            + unwritable.get(),
+                    "free space on its disk or repair it, and the manager resumes automatically"));
+        }
         return manager.failure().stream()
                 .map(cause -> new NodeCondition(
                         NodeCondition.Type.MANAGER_FAILED,

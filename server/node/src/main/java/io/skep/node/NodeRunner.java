@@ -14,6 +14,7 @@ import io.skep.certs.swarm.NodeCredentialStore.Stored;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeConditions;
+import io.skep.common.files.FileTreeSource;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.Manager;
@@ -22,6 +23,9 @@ import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.node.SwarmDirectory.Setup;
 import io.skep.node.SwarmException.Kind;
 import io.skep.registry.RemoteRegistry;
+import io.skep.registry.files.FileTreePeers;
+import io.skep.registry.files.FileTreeStore;
+import io.skep.registry.files.ManagerFileTrees;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Access;
 import io.skep.wire.Cluster;
@@ -100,6 +104,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     private final SwarmDirectory folder;
     private final AccessRulesFile rules;
     private final @Nullable DockerRegistryRelay dockerRelay;
+    private final ManagerFileTrees fileTrees;
     private final SecureRandom random = new SecureRandom();
     private final ReentrantLock commands = new ReentrantLock();
     private volatile Phase phase = new Phase.Inactive("");
@@ -108,6 +113,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.settings = settings;
         this.folder = new SwarmDirectory(settings.dataRoot());
         this.rules = new AccessRulesFile(settings.dataRoot().resolve("access"));
+        this.fileTrees = new ManagerFileTrees(
+                new FileTreeStore(folder.fileTrees(), settings.clock()),
+                new FileTreePeers(() -> status().nodeId(), this::cluster));
         this.dockerRelay = settings.dockerDataRoot()
                 .map(root -> new DockerRegistryRelay(root, settings))
                 .orElse(null);
@@ -139,7 +147,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 .orElseThrow(() -> new IOException("skep-state.json is missing from the swarm directory; restore it,"
                         + " or leave the swarm with --force and join again"));
         KnownManagers known = new KnownManagers(random);
-        for (Peer peer : folder.managers()) {
+        for (Peer peer : storedManagers()) {
             known.observe(peer, KnownManagers.WEIGHT_GOOD);
         }
         for (String hint : settings.managerHints()) {
@@ -151,6 +159,16 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         // Calls that come now wait for the other managers instead of hearing that this is none.
         node.resumeManager();
         node.run();
+    }
+
+    /** The list is only a cache: a manager has the others in its log, and a worker searches for them by name. */
+    private List<Peer> storedManagers() {
+        try {
+            return folder.managers();
+        } catch (IOException e) {
+            LOG.warn("swarm: ignoring the stored manager addresses: {}", e.getMessage());
+            return List.of();
+        }
     }
 
     private LiveCredentials live(NodeCredentials credentials, @Nullable UnlockKey unlockKey) {
@@ -215,6 +233,16 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     @Override
     public List<NodeConditions.Active> conditions() {
         return settings.conditions().all();
+    }
+
+    @Override
+    public ManagerFileTrees fileTrees() {
+        return fileTrees;
+    }
+
+    /** Returns the file trees of this node's tasks, in whichever cluster it is at the time. */
+    public FileTreeSource taskFileTrees() {
+        return new TaskFileTrees(() -> phase instanceof Phase.Active inside ? inside.node() : null, fileTrees);
     }
 
     @Override

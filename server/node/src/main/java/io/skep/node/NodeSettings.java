@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param defaultAdvertiseAddress the address or interface to advertise if init or join gives none, or empty
  * @param advertiseAddress the address that replaces the stored advertise address at the next start, or empty
  * @param managerHints additional host:port addresses at which to look for managers
+ * @param lanInterface the interface whose addresses LAN DNS gives for this node; empty for the advertised one
  * @param lanNames the LAN DNS service; null if disabled
  * @param calls handles managers' requests for this node's containers
  * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
@@ -40,6 +41,7 @@ public record NodeSettings(
         String defaultAdvertiseAddress,
         String advertiseAddress,
         List<String> managerHints,
+        String lanInterface,
         @Nullable LanDnsService lanNames,
         NodeCallResponder calls,
         Optional<Path> dockerDataRoot,

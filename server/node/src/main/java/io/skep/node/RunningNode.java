@@ -37,6 +37,8 @@ import io.skep.raft.RaftStorageException;
 import io.skep.raft.RaftStorageException.Reason;
 import io.skep.registry.ClusterRegistryClient;
 import io.skep.registry.RemoteRegistry;
+import io.skep.registry.files.FileTreeReplicator;
+import io.skep.registry.files.RemoteFileTrees;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
@@ -97,6 +99,7 @@ final class RunningNode implements AutoCloseable {
     private final SwarmNode self;
     private final NodeSettings settings;
     private final ClusterRegistryClient registry;
+    private final RemoteFileTrees remoteFileTrees;
     private final SwarmDirectory folder;
     private final AccessRulesFile rules;
     private final LiveCredentials credentials;
@@ -158,6 +161,11 @@ final class RunningNode implements AutoCloseable {
                 address -> new ManagerChannels(settings.version(), "", settings.clock())
                         .transport(credentials.tls())
                         .open(address));
+        this.remoteFileTrees = new RemoteFileTrees(
+                known::all,
+                address -> new ManagerChannels(settings.version(), "", settings.clock())
+                        .transport(credentials.tls())
+                        .openBulk(address));
         this.folder = folder;
         this.rules = rules;
         this.credentials = credentials;
@@ -281,6 +289,7 @@ final class RunningNode implements AutoCloseable {
         reconciler.start();
         startBackgroundTask("node-watch", () -> watch(started));
         startBackgroundTask("node-find-managers", this::findManagers);
+        startBackgroundTask("node-file-trees", this::replicateFileTrees);
         if (backups.checkPeriod().isPositive()) {
             startBackgroundTask("node-backups", this::writeLocalBackups);
         }
@@ -294,6 +303,26 @@ final class RunningNode implements AutoCloseable {
                 backups.writeIfDue(now);
             }
         }
+    }
+
+    private void replicateFileTrees() throws InterruptedException {
+        FileTreeReplicator replicator = new FileTreeReplicator(self.fileTrees(), settings.clock());
+        while (!stop.await(CHECK_PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
+            Manager now = manager;
+            try {
+                if (now != null && managerReady) {
+                    replicator.reconcileManager(now);
+                } else if (!isManager()) {
+                    replicator.reconcileWorker();
+                }
+            } catch (RuntimeException e) {
+                LOG.warn("files: replication to this manager failed, retrying", e);
+            }
+        }
+    }
+
+    RemoteFileTrees remoteFileTrees() {
+        return remoteFileTrees;
     }
 
     ManagerBackups backups() {
@@ -499,6 +528,7 @@ final class RunningNode implements AutoCloseable {
     @Override
     public void close() {
         registry.close();
+        remoteFileTrees.close();
         synchronized (this) {
             stop.countDown();
         }
@@ -834,10 +864,11 @@ final class RunningNode implements AutoCloseable {
                         executor == null ? List.of() : executor.drivers())
                 .get();
         return HostReport.addTo(host.toBuilder(), settings.conditions())
-                .addAllAddresses(
-                        LanAddresses.onSameInterface(location.advertise().host()).stream()
-                                .map(Subnet::text)
-                                .toList())
+                .addAllAddresses(LanAddresses.find(
+                                settings.lanInterface(), location.advertise().host())
+                        .stream()
+                        .map(Subnet::text)
+                        .toList())
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
                 .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)

@@ -1,6 +1,7 @@
 package io.skep.node;
 
 import io.skep.common.HostAndPort;
+import io.skep.network.kernel.Netlink;
 import io.skep.node.SwarmException.Kind;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -12,8 +13,10 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -22,8 +25,10 @@ import java.util.regex.Pattern;
  * them.
  *
  * @param interfaces the host's interfaces that are up, without loopback
+ * @param leased the addresses that expire, as those from DHCP do
+ * @param withoutSubnet the /32 and /128 addresses of interfaces that are not tunnels
  */
-record SwarmAddresses(List<Interface> interfaces) {
+record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<InetAddress> withoutSubnet) {
     static final int PORT_DEFAULT = 2377;
 
     /** Interfaces that container engines make; their addresses are of no use to other machines. */
@@ -51,20 +56,46 @@ record SwarmAddresses(List<Interface> interfaces) {
 
     SwarmAddresses {
         interfaces = List.copyOf(interfaces);
+        leased = Set.copyOf(leased);
+        withoutSubnet = Set.copyOf(withoutSubnet);
+    }
+
+    /** A host with static addresses in subnets. */
+    SwarmAddresses(List<Interface> interfaces) {
+        this(interfaces, Set.of(), Set.of());
     }
 
     static SwarmAddresses ofHost() {
-        try {
+        try (Netlink netlink = Netlink.open()) {
             List<Interface> found = new ArrayList<>();
+            Set<InetAddress> withoutSubnet = new HashSet<>();
             for (NetworkInterface each : Collections.list(NetworkInterface.getNetworkInterfaces())) {
                 if (each.isUp() && !each.isLoopback()) {
                     found.add(new Interface(each.getName(), Collections.list(each.getInetAddresses())));
+                    if (!each.isPointToPoint()) {
+                        each.getInterfaceAddresses().stream()
+                                .filter(own -> own.getNetworkPrefixLength()
+                                        == own.getAddress().getAddress().length * 8)
+                                .forEach(own -> withoutSubnet.add(own.getAddress()));
+                    }
                 }
             }
-            return new SwarmAddresses(found);
-        } catch (SocketException e) {
+            return new SwarmAddresses(found, new HashSet<>(netlink.leasedAddresses()), withoutSubnet);
+        } catch (IOException e) {
             throw new SwarmException(Kind.INTERNAL, "failed to read the host's addresses: " + e.getMessage());
         }
+    }
+
+    /** Returns this host without some of its addresses. */
+    SwarmAddresses without(Set<InetAddress> hidden) {
+        List<Interface> rest = interfaces.stream()
+                .map(each -> new Interface(
+                        each.name(),
+                        each.addresses().stream()
+                                .filter(address -> !hidden.contains(address))
+                                .toList()))
+                .toList();
+        return new SwarmAddresses(rest, leased, withoutSubnet);
     }
 
     /** Reads where to listen. */

@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A node's swarm state under {@code <data-root>/swarm}: {@code certificates/}, {@code raft/} on managers,
- * {@code worker/} with its tasks, {@code state.json} with the known managers, {@code manager-names} with their host
- * names, and {@code skep-state.json} with its setup. Files are replaced atomically.
+ * A node's swarm state under {@code <data-root>/swarm}: {@code certificates/}, {@code raft/} and {@code files/} on
+ * managers, {@code worker/} with its tasks, {@code state.json} with the known managers, {@code manager-names} with
+ * their host names, and {@code skep-state.json} with its setup. Files are replaced atomically.
  */
 final class SwarmDirectory {
     private static final JsonStream JSON =
@@ -176,6 +176,10 @@ final class SwarmDirectory {
     /** Removes the log of a manager that is one no longer. */
     void deleteRaft() throws IOException {
         AtomicFiles.deleteTree(raft());
+    }
+
+    Path fileTrees() {
+        return folder.resolve("files");
     }
 
     /** Removes everything. */

@@ -6,6 +6,7 @@ import io.skep.common.NodeConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.registry.RegistryPeers;
 import io.skep.registry.RemoteRegistry;
+import io.skep.registry.files.ManagerFileTrees;
 import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import io.skep.wire.ClusterSpec;
@@ -145,6 +146,9 @@ public interface SwarmNode {
     default RegistryPeers registryPeers() {
         return new RegistryPeers(() -> status().nodeId(), this::cluster);
     }
+
+    /** Returns the file trees that stacks ship. Only a manager has all of them. */
+    ManagerFileTrees fileTrees();
 
     /** Makes a cluster, or takes over the one it was part of ({@code forceNewCluster}); returns the node id. */
     String init(InitRequest request);

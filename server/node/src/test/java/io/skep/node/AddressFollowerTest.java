@@ -7,7 +7,10 @@ import io.skep.node.SwarmDirectory.Setup;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AddressFollowerTest {
     private static final Setup STORED = new Setup("10.0.0.5:2377", "10.0.0.5:2377", true, "", true);
@@ -28,6 +31,11 @@ class AddressFollowerTest {
                         words.getFirst(),
                         words.stream().skip(1).map(InetAddress::ofLiteral).toList()))
                 .toList());
+        return host;
+    }
+
+    private SwarmAddresses leasing(String lease, String addresses) {
+        host = new SwarmAddresses(having(addresses).interfaces(), Set.of(InetAddress.ofLiteral(lease)), Set.of());
         return host;
     }
 
@@ -74,6 +82,44 @@ class AddressFollowerTest {
         assertThat(follower.afterChange(lost, having("eth0 10.0.0.200 10.0.0.6"))
                         .advertise())
                 .hasToString("10.0.0.6:2377");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "eth0"})
+    void aFloatingAddressThatArrivesLaterIsNeverAdvertised(String configured) {
+        follower = follower(configured);
+        NodeLocation location = follower.atStart(STORED, having("eth0 10.0.0.5"));
+        for (String state : List.of("eth0 10.0.0.5 10.0.0.200", "eth0 10.0.0.200", "eth0", "eth0 10.0.0.200")) {
+            location = follower.afterChange(location, having(state));
+            assertThat(location.advertise()).as(state).hasToString("10.0.0.5:2377");
+        }
+
+        assertThat(follower.afterChange(location, having("eth0 10.0.0.200 10.0.0.6"))
+                        .advertise())
+                .hasToString("10.0.0.6:2377");
+    }
+
+    @Test
+    void aLeaseThatOverlapsTheOldOneIsFollowed() {
+        NodeLocation start = follower.atStart(STORED, having("eth0 10.0.0.5"));
+        NodeLocation both = follower.afterChange(start, leasing("10.0.0.6", "eth0 10.0.0.5 10.0.0.6"));
+
+        assertThat(follower.afterChange(both, leasing("10.0.0.6", "eth0 10.0.0.6"))
+                        .advertise())
+                .hasToString("10.0.0.6:2377");
+    }
+
+    @Test
+    void aBootDoesNotTakeAFloatingAddressForTheLease() {
+        Setup stored = follower.atStart(STORED, having("eth0 10.0.0.5")).setup();
+        assertThat(follower("")
+                        .atStart(stored, leasing("10.0.0.6", "eth0 10.0.0.200 10.0.0.6"))
+                        .advertise())
+                .hasToString("10.0.0.6:2377");
+
+        host = new SwarmAddresses(
+                having("eth0 10.0.0.200").interfaces(), Set.of(), Set.of(InetAddress.ofLiteral("10.0.0.200")));
+        assertThat(problem(follower("").atStart(stored, host))).contains("10.0.0.5");
     }
 
     @Test

@@ -8,6 +8,8 @@ import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.NodeCondition;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.Consensus.Member;
 import io.skep.wire.CAGrpc;
 import io.skep.wire.GetRootCACertificateRequest;
 import io.skep.wire.Node;
@@ -18,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -128,6 +131,31 @@ class ClockSkewTest {
         awaitCertificate(1, Duration.ZERO);
         awaitCertificate(2, Duration.ZERO);
         TestNodes.await("both are healthy", () -> isHealthy(1) && isHealthy(2));
+    }
+
+    @Test
+    void aLeaderWhoseClockJumpsAheadIsOutvoted() throws Exception {
+        for (int host : List.of(2, 3)) {
+            hosts.start(host);
+            hosts.join(host, 1, hosts.tokens(1).getManager());
+        }
+        join(4, Duration.ZERO);
+        ClusterAccess leader = Objects.requireNonNull(hosts.node(1).cluster());
+        TestNodes.await(
+                "three managers vote",
+                () -> leader.members().stream().filter(Member::voter).count() == 3);
+
+        hosts.setClock(1, FAR);
+        TestNodes.await("the leader reports its clock", () -> isReported(1));
+        assertThat(clockConditions(1))
+                .containsExactly("this node's clock is about 400 days ahead of the managers' clock");
+        assertThat(List.of(2, 3, 4)).allMatch(host -> clockConditions(host).isEmpty());
+
+        hosts.setClock(1, Duration.ZERO);
+        TestNodes.await("the condition is cleared", () -> isHealthy(1));
+        assertThat(leader.read().nodes().values())
+                .allMatch(node -> node.getMeta().getUpdatedAt().getSeconds()
+                        < Instant.now().plusSeconds(60).getEpochSecond());
     }
 
     @Test

@@ -159,6 +159,30 @@ class NodeRunnerTest {
     }
 
     @Test
+    void anEmptyListOfManagersIsRebuilt() throws Exception {
+        hosts.formManagers(1);
+        hosts.start(2);
+        hosts.join(2, 1, hosts.tokens(1).getWorker());
+        String manager = hosts.node(1).status().remoteManagers().getFirst().getAddr();
+        for (int host : List.of(2, 1)) {
+            hosts.stop(host);
+            Files.writeString(hosts.swarmDirectory(host).resolve("state.json"), "");
+        }
+
+        hosts.start(1);
+        hosts.start(2, new String[] {manager});
+
+        for (int host : List.of(1, 2)) {
+            Path file = hosts.swarmDirectory(host).resolve("state.json");
+            TestNodes.await(
+                    "the node is active and has stored the list",
+                    () -> hosts.node(host).status().state() == LocalState.ACTIVE
+                            && file.toFile().length() > 2);
+            assertThat(file).content().contains(manager);
+        }
+    }
+
+    @Test
     void isolatedManagerUsesStoredAccessRulesOverOlderSnapshot() throws Exception {
         hosts.formManagers(2);
         String large = "x".repeat(1_000_000);

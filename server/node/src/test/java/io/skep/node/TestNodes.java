@@ -108,6 +108,7 @@ final class TestNodes implements AutoCloseable {
                 "",
                 advertise,
                 List.of(managerHints),
+                "",
                 null,
                 (_, _, call) -> call.cancel("this node has no API", null),
                 Optional.empty(),

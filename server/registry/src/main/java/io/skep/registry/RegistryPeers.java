@@ -54,25 +54,21 @@ public final class RegistryPeers implements RegistryStore.Peers {
     /** Returns the managers that keep images, but for this one. */
     private List<String> others(ClusterAccess cluster) {
         String own = ownNodeId.get();
-        return replicas(cluster).stream().filter(each -> !each.equals(own)).toList();
-    }
-
-    private static List<String> replicas(ClusterAccess cluster) {
         ClusterState state = cluster.localState();
         return cluster.members().stream()
                 .map(Member::nodeId)
-                .filter(each -> isReplica(state.nodes().get(each)))
+                .filter(each -> !each.equals(own) && isReplica(state.nodes().get(each)))
                 .toList();
     }
 
-    /** Returns the names of the manifests that each manager has, this one too; of those that answer. */
-    public List<Set<String>> manifestsByManager() throws InterruptedException {
+    /** Returns the names of the manifests of each other manager that responds. */
+    public List<Set<String>> manifestsOfOthers() throws InterruptedException {
         ClusterAccess cluster = localManager.get();
         if (cluster == null) {
             return List.of();
         }
         List<Set<String>> all = new ArrayList<>();
-        for (String nodeId : replicas(cluster)) {
+        for (String nodeId : others(cluster)) {
             NodeCallStream<NodeRequest, NodeAnswer> answer = null;
             try {
                 answer = call(cluster, nodeId, "GET", "/registry/manifests");

@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.common.OutputStreamKind;
+import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Exec;
 import io.skep.engine.container.Execs;
@@ -39,13 +40,14 @@ final class DumpCommand implements ProcessOutput.Listener {
                         .build());
         DumpCommand output = new DumpCommand();
         var _ = exec.listen(output);
-        String subject = "the dump command in container " + VolumeUsers.name(container.record());
+        String name = VolumeUsers.name(container.record());
+        String subject = DumpFailure.subject(name);
         try {
             exec.start(0, 0);
             int code = exec.exit().get(TIMEOUT_HOURS, TimeUnit.HOURS);
             if (code != 0) {
                 var _ = output.ended.await(1, TimeUnit.SECONDS);
-                throw new IOException(subject + " exited with " + code + output.errorText());
+                throw new IOException(DumpFailure.exited(name, code, output.errorText()));
             }
         } catch (TimeoutException e) {
             throw new IOException(subject + " did not finish within " + TIMEOUT_HOURS + " hours", e);
@@ -53,14 +55,22 @@ final class DumpCommand implements ProcessOutput.Listener {
             throw new IOException(subject + " failed: " + e.getMessage(), e);
         } finally {
             if (exec.isRunning()) {
-                Thread.ofVirtual().start(exec::hangUp);
+                Thread.ofVirtual().start(() -> end(exec));
             }
         }
     }
 
+    /** The shell passes no signal on to the programs that it has started. */
+    private static void end(Exec exec) {
+        List<ProcessHandle> children = ProcessHandle.of(exec.inspect().getPid()).stream()
+                .flatMap(ProcessHandle::descendants)
+                .toList();
+        exec.hangUp();
+        children.forEach(ProcessHandle::destroy);
+    }
+
     private synchronized String errorText() {
-        String text = errors.toString().strip().replaceAll("\\s+", " ");
-        return text.isEmpty() ? "" : ": " + text;
+        return errors.toString().strip().replaceAll("\\s+", " ");
     }
 
     @Override

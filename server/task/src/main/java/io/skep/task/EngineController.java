@@ -37,7 +37,6 @@ import org.slf4j.LoggerFactory;
 final class EngineController implements TaskController {
     private static final Logger LOG = LoggerFactory.getLogger(EngineController.class);
     private static final Duration GRACE_DEFAULT = Duration.ofSeconds(10);
-    private static final String UNHEALTHY = "dockerexec: unhealthy container";
 
     private final EngineExecutor executor;
     private final String taskId;
@@ -49,11 +48,59 @@ final class EngineController implements TaskController {
 
     private volatile String pullFailure = "";
 
+    // Guarded by this.
+    private boolean launching;
+    private long launchedNanos = System.nanoTime();
+    private boolean abandoned;
+
     /** Makes the controller of any task: one that cannot run here may still have to be removed. */
     EngineController(EngineExecutor executor, Task task) {
         this.executor = executor;
         this.taskId = task.getId();
         this.task = task;
+    }
+
+    /**
+     * Gives the task up, unless its container may have got a process since the caller looked.
+     *
+     * @param checkedNanos when the caller began to look for its processes
+     */
+    boolean abandon(long checkedNanos) {
+        synchronized (this) {
+            if (launching || launchedNanos - checkedNanos >= 0) {
+                return false;
+            }
+            abandoned = true;
+        }
+        Container known = container;
+        if (known != null && isRunning(known.record().getState())) {
+            // The engine has not seen the exit, so other nodes still send requests here.
+            Thread.ofVirtual().name("task-withdraw-" + taskId).start(() -> {
+                try {
+                    executor.networks().withdraw(task, known);
+                } catch (InterruptedException _) {
+                    // The daemon is stopping.
+                }
+            });
+        }
+        return true;
+    }
+
+    private void launch(Container found) throws TaskFailure {
+        synchronized (this) {
+            if (abandoned) {
+                throw TaskFailure.temporary("cancelled");
+            }
+            launching = true;
+        }
+        try {
+            found.start();
+        } finally {
+            synchronized (this) {
+                launching = false;
+                launchedNanos = System.nanoTime();
+            }
+        }
     }
 
     Task task() {
@@ -124,6 +171,9 @@ final class EngineController implements TaskController {
             }
         });
         var _ = ended.whenComplete((_, failure) -> {
+            if (failure != null && !cancellation.requested) {
+                executor.countFailure();
+            }
             boolean retried = failure instanceof TaskFailure known && known.isTemporary();
             if (cancellation.requested || (failure != null && !retried)) {
                 executor.sharedVolumes().release(taskId);
@@ -149,7 +199,10 @@ final class EngineController implements TaskController {
 
     @Override
     public TaskOperation shutdown() {
-        return operation("shutdown", cancellation -> stopNow("", gracePeriod()));
+        return operation("shutdown", cancellation -> {
+            awaitCompanions(cancellation);
+            stopNow("", gracePeriod());
+        });
     }
 
     @Override
@@ -170,6 +223,7 @@ final class EngineController implements TaskController {
 
     @Override
     public void update(Task changed) {
+        executor.networks().update(changed);
         boolean pinned = !changed.getVolumeClaimsList().equals(task.getVolumeClaimsList());
         task = changed;
         if (pinned && container != null) {
@@ -182,9 +236,26 @@ final class EngineController implements TaskController {
     // ---- what they do
 
     private void prepareNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
-        if (find() != null) {
-            return;
+        if (find() == null) {
+            create(cancellation);
         }
+        Container found = require();
+        if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
+            writeTrees(cancellation, _ -> executor.trees().prepare(task, found));
+        }
+    }
+
+    private static void writeTrees(Cancellation cancellation, Work work)
+            throws TaskFailure, IOException, InterruptedException {
+        try {
+            cancellation.interruptibly(work);
+        } catch (InterruptedException e) {
+            cancellation.check();
+            throw e;
+        }
+    }
+
+    private void create(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         if (executor.containers().isShuttingDown()) {
             throw TaskFailure.temporary("the host is shutting down");
         }
@@ -198,6 +269,7 @@ final class EngineController implements TaskController {
         }
         cancellation.check();
         String failure = pullFailure;
+        create = TaskNetworkMode.apply(create, task, TaskNetworkMode.provider(executor, task));
         // A pull can take minutes.
         executor.volumes().require(task);
         // Before the container is created, which fills an empty volume from the image.
@@ -257,31 +329,50 @@ final class EngineController implements TaskController {
 
     private void startNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
+        executor.networks().register(task);
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
+            TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
             requireMountSources(found.record().getHostConfig(), cancellation);
             executor.volumes().mark(task);
             cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
-            try (var _ = executor.containers().startLimit().acquire()) {
+            writeTrees(cancellation, _ -> executor.trees().beforeStart(task, found));
+            try (var _ = executor.volumes().admit(found);
+                    var _ = executor.containers().startLimit().acquire()) {
                 cancellation.check();
                 executor.files().write(task, executor.node());
                 executor.networkConfigurer().apply();
                 executor.networks().ensure(task);
-                found.start();
+                launch(found);
+            } catch (EngineException e) {
+                // The provider may have stopped since the check.
+                TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
+                throw e;
             }
         }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
         ContainerState started = found.record().getState();
         failIfStoppedAtShutdown(started);
-        // Were it called running for a moment, an update that starts first would stop the task before it.
-        if (started.hasHealth() && !isRunning(started) && started.getExitCode() != 0) {
-            throw TaskFailure.exited(
-                    started.getExitCode(), executor.sharedVolumes().exitReason(taskId, started.getError()));
+        // A moment in the running state would release dependents, and let a start-first update stop the old task.
+        if (started.hasHealth() && !isRunning(started)) {
+            throw started.getExitCode() == 0 ? TaskFailure.completedWhileStarting() : exited(started);
         }
         if (isUnhealthy(started)) {
-            stop(found, "", gracePeriod());
-            throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
+            throw stopUnhealthy(found, started);
         }
         announce(found);
+    }
+
+    private TaskFailure exited(ContainerState state) {
+        String reason = executor.sharedVolumes().exitReason(taskId, state.getError());
+        return TaskFailure.exited(state.getExitCode(), ExitReasons.withOomKill(state, reason));
+    }
+
+    /** Takes the state from before the stop, because checks that fail during a stop say nothing about its cause. */
+    private TaskFailure stopUnhealthy(Container found, ContainerState unhealthy) throws InterruptedException {
+        stop(found, "", gracePeriod());
+        ContainerState stopped = found.record().getState();
+        return TaskFailure.exited(
+                stopped.getExitCode(), ExitReasons.withOomKill(stopped, ExitReasons.unhealthy(unhealthy)));
     }
 
     private void announce(Container found) throws IOException, InterruptedException {
@@ -313,29 +404,48 @@ final class EngineController implements TaskController {
         failIfStoppedAtShutdown(state);
         if (isRunning(state)) {
             LOG.info("stopping unhealthy task: task.id={} service.id={}", taskId, task.getServiceId());
-            stop(found, "", gracePeriod());
-            throw TaskFailure.exited(found.record().getState().getExitCode(), UNHEALTHY);
+            throw stopUnhealthy(found, state);
         }
         if (state.getExitCode() != 0) {
-            throw TaskFailure.exited(
-                    state.getExitCode(), executor.sharedVolumes().exitReason(taskId, state.getError()));
+            throw exited(state);
         }
     }
 
-    /** Waits until the state of a container is as wanted, or it is gone. */
+    /** Waits until the state of a container is as wanted, or it is gone. Stops a companion that loses its provider. */
     private void awaitChange(
             Container found, Cancellation cancellation, java.util.function.Predicate<ContainerState> condition)
             throws TaskFailure, InterruptedException {
         Runnable watcher = cancellation.wake::release;
-        executor.watch(found.id(), watcher);
+        Container provider = TaskNetworkMode.provider(executor, task);
+        List<String> watched = provider == null ? List.of(found.id()) : List.of(found.id(), provider.id());
+        watched.forEach(id -> executor.watch(id, watcher));
         try {
-            while (!condition.test(found.record().getState())) {
+            while (true) {
+                ContainerState state = found.record().getState();
+                if (TaskNetworkMode.isLost(task, state, provider)
+                        && !executor.containers().isShuttingDown()) {
+                    stop(found, "", gracePeriod());
+                    throw TaskNetworkMode.lost(task);
+                } else if (condition.test(state)) {
+                    break;
+                }
                 cancellation.check();
                 cancellation.wake.acquire();
                 cancellation.wake.drainPermits();
             }
         } finally {
-            executor.unwatch(found.id(), watcher);
+            watched.forEach(id -> executor.unwatch(id, watcher));
+        }
+        if (!isRunning(found.record().getState())) {
+            closeViews(found);
+        }
+    }
+
+    private void closeViews(Container found) throws TaskFailure {
+        try {
+            executor.trees().afterExit(found);
+        } catch (IOException e) {
+            throw TaskFailure.fatal("failed to move the files that the task wrote to its volume: " + e.getMessage());
         }
     }
 
@@ -354,6 +464,20 @@ final class EngineController implements TaskController {
         return state.hasHealth() && state.getHealth().getStatus().equals("unhealthy");
     }
 
+    /** The managers stop a provider's companions with it. They go first, so that they do not outlive its tunnel. */
+    private void awaitCompanions(Cancellation cancellation) throws TaskFailure, InterruptedException {
+        Container found = find();
+        Container companion = found == null ? null : TaskNetworkMode.runningCompanion(executor, found);
+        if (found == null || companion == null) {
+            return;
+        }
+        withdraw();
+        while (companion != null) {
+            awaitChange(companion, cancellation, state -> !isRunning(state));
+            companion = TaskNetworkMode.runningCompanion(executor, found);
+        }
+    }
+
     private void stopNow(String signal, Duration timeout) throws InterruptedException {
         executor.sharedVolumes().release(taskId);
         Container found = find();
@@ -370,6 +494,13 @@ final class EngineController implements TaskController {
             if (e.kind() != EngineException.Kind.NOT_MODIFIED && e.kind() != EngineException.Kind.NOT_FOUND) {
                 throw e;
             }
+        }
+        try {
+            executor.trees().afterExit(found);
+        } catch (IOException e) {
+            // The removal of the container tries again.
+            LOG.warn(
+                    "failed to move the files that a task wrote to its volume: task.id={}: {}", taskId, e.getMessage());
         }
     }
 
@@ -434,7 +565,8 @@ final class EngineController implements TaskController {
         status.setContainer(io.skep.wire.ContainerStatus.newBuilder()
                 .setContainerId(found.id())
                 .setPid(state.getPid())
-                .setExitCode(state.getExitCode()));
+                .setExitCode(state.getExitCode())
+                .addAllAnonymousVolumes(TaskVolumes.anonymous(found.record())));
         List<PortConfig> asked = TaskContainer.hostPorts(task);
         if (!asked.isEmpty() && isRunning(state)) {
             PortStatus.Builder ports = PortStatus.newBuilder();

@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.exec.NetworkAttacher;
 import io.skep.agent.exec.NodeAddresses;
+import io.skep.agent.exec.RuntimeOutage;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
@@ -10,10 +11,12 @@ import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.common.EngineEvent;
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.files.FileTreeSource;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineEvents;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.container.LiveContainers;
 import io.skep.engine.device.DeviceInventory;
 import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.gc.ServiceImages;
@@ -41,9 +44,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +61,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Supplier<Containers> containers;
     private final TaskNetworks networks;
     private final TaskVolumes volumes;
+    private final TaskTrees trees;
     private final VolumeOperator volumeOperator;
     private final SharedVolumeAccess sharedVolumes;
     private final ContainerAttachments attachments;
@@ -68,9 +74,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskFiles files;
     private final AutoCloseable subscription;
     private volatile @Nullable ManagerConnector connector;
+    private volatile Consumer<RuntimeOutage> outageListener = _ -> {};
+    private final AtomicLong failures = new AtomicLong();
 
     /** What is to be done when something happens to a container, by the id of the container. */
-    private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
+    private final Map<String, List<Runnable>> watchers = new ConcurrentHashMap<>();
 
     /** By task id, until the task is removed. */
     private final Map<String, EngineController> controllers = new ConcurrentHashMap<>();
@@ -89,6 +97,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine::containers,
                 engine::networks,
                 engine::volumes,
+                new TaskTrees(engine::containers, engine::volumes, engine::userOf),
                 engine.fences(),
                 new EngineVolumeJobs(
                         engine::containers,
@@ -96,6 +105,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                         engine::execs,
                         engine.settings().dataRoot(),
                         engine.settings().execRoot()),
+                engine.volumesDirectory(),
+                engine.settings().execRoot(),
                 engine.events(),
                 pull(engine),
                 engine::volumeDrivers,
@@ -122,8 +133,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             Supplier<Containers> containers,
             Supplier<Networks> networks,
             Supplier<Volumes> volumes,
+            TaskTrees trees,
             WriterFences fences,
             EngineVolumeJobs volumeJobs,
+            Path volumesDirectory,
+            Path execRoot,
             EngineEvents events,
             TaskImages images,
             Supplier<List<String>> volumeDrivers,
@@ -135,9 +149,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.networks = new TaskNetworks(networks, containers);
         this.attachments = new ContainerAttachments(containers);
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
-        this.volumes = new TaskVolumes(volumes);
+        this.volumes = new TaskVolumes(volumes, this::containers);
+        this.trees = trees;
         this.sharedVolumes = new SharedVolumeAccess(fences);
-        this.volumeOperator = new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs);
+        this.volumeOperator =
+                new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs, volumesDirectory, execRoot);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;
@@ -147,12 +163,14 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.subscription = events.listen(this::onEvent);
     }
 
+    /** Sets the source of the files that stacks ship. */
+    public void setFileTrees(FileTreeSource source) {
+        trees.setSource(source);
+    }
+
     private void onEvent(EngineEvent event) {
         starts.forEach(Semaphore::release);
-        Runnable watcher = watchers.get(event.id());
-        if (watcher != null) {
-            watcher.run();
-        }
+        watchers.getOrDefault(event.id(), List.of()).forEach(Runnable::run);
     }
 
     @Override
@@ -192,6 +210,40 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     @Override
     public void setDeviceListener(Runnable listener) {
         devices.setListener(listener);
+    }
+
+    @Override
+    public void setOutageListener(Consumer<RuntimeOutage> listener) {
+        outageListener = listener;
+    }
+
+    /** Ends the tasks that have no process, because the engine can neither start them nor see them exit. Blocks. */
+    public void endTasksWithoutProcess(Engine engine, String reason) throws IOException {
+        long checkedNanos = System.nanoTime();
+        LiveContainers live = engine.liveContainers();
+        outageListener.accept(new RuntimeOutage() {
+            @Override
+            public String reason() {
+                return reason;
+            }
+
+            @Override
+            public boolean abandon(Task task) {
+                EngineController controller = controllers.get(task.getId());
+                return !live.hasId(task.getStatus().getContainer().getContainerId())
+                        && !live.hasLabel(TaskContainer.LABEL_TASK, task.getId())
+                        && (controller == null || controller.abandon(checkedNanos));
+            }
+        });
+    }
+
+    /** Returns how many operations on tasks have failed so far. */
+    public long failures() {
+        return failures.get();
+    }
+
+    void countFailure() {
+        failures.incrementAndGet();
     }
 
     private static PluginDescription driver(String type, String name) {
@@ -301,6 +353,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return volumes;
     }
 
+    TaskTrees trees() {
+        return trees;
+    }
+
     SharedVolumeAccess sharedVolumes() {
         return sharedVolumes;
     }
@@ -348,15 +404,20 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         }
     }
 
-    /**
-     * Runs something whenever a container changes, until it is told {@link #unwatch}; one at a time for a container.
-     */
+    /** Runs something whenever a container changes, until {@link #unwatch}. */
     void watch(String containerId, Runnable watcher) {
-        watchers.put(containerId, watcher);
+        watchers.merge(
+                containerId,
+                List.of(watcher),
+                (known, added) -> Stream.concat(known.stream(), added.stream()).toList());
     }
 
     void unwatch(String containerId, Runnable watcher) {
-        watchers.remove(containerId, watcher);
+        watchers.computeIfPresent(containerId, (_, known) -> {
+            List<Runnable> left =
+                    known.stream().filter(other -> !other.equals(watcher)).toList();
+            return left.isEmpty() ? null : left;
+        });
     }
 
     @Override

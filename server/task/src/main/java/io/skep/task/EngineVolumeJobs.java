@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.container.VolumeUsers;
@@ -9,6 +10,8 @@ import io.skep.engine.volume.Volumes;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +25,9 @@ final class EngineVolumeJobs {
     private final Supplier<Execs> execs;
     private final ResticDirectories directories;
     private final BackupPauses pauses;
+
+    /** Backups with slow dump commands overlap, and a small host has the memory for one restic. */
+    private final Lock uploads = new ReentrantLock(true);
 
     /** Also ends the pauses that a killed daemon left, without waiting for a manager. */
     EngineVolumeJobs(
@@ -47,12 +53,18 @@ final class EngineVolumeJobs {
     }
 
     VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, TaskVolumes claims) {
-        return new VolumeJobWorker(
-                operation,
-                context,
-                directories,
-                operation.getJob().getJob().getRestore()
-                        ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()), claims)
-                        : new VolumeSaver(containers, volumes, execs, claims, pauses));
+        return new VolumeJobWorker(operation, context, directories, job(operation, claims));
+    }
+
+    private VolumeJobWorker.Job job(VolumeOperation operation, TaskVolumes claims) {
+        if (!operation.getJob().getJob().getRestore()) {
+            return new VolumeSaver(containers, volumes, execs, claims, pauses, uploads);
+        }
+        return operation.getVolumes(0).getHostPath().isEmpty()
+                ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()), claims)
+                : new BindRestorer(() -> containers.get().all().stream()
+                        .map(Container::record)
+                        .filter(VolumeUsers::isRunning)
+                        .toList());
     }
 }

@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
+import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.Volume;
@@ -10,9 +11,11 @@ import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeMark;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,12 +38,21 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
     private final EngineVolumeJobs jobs;
+    private final Path volumesDirectory;
+    private final Path execRoot;
 
     /** Completes when the cancelled operations have ended and their staging directories are out of the way. */
     private CompletableFuture<?> settled = CompletableFuture.completedFuture(null);
 
     EngineVolumeOperator(
-            Supplier<Containers> containers, Supplier<Volumes> volumes, TaskVolumes claims, EngineVolumeJobs jobs) {
+            Supplier<Containers> containers,
+            Supplier<Volumes> volumes,
+            TaskVolumes claims,
+            EngineVolumeJobs jobs,
+            Path volumesDirectory,
+            Path execRoot) {
+        this.volumesDirectory = volumesDirectory;
+        this.execRoot = execRoot;
         this.jobs = jobs;
         this.claims = claims;
         this.volumes = volumes;
@@ -49,7 +61,7 @@ final class EngineVolumeOperator implements VolumeOperator {
 
     private VolumeWorker worker(VolumeOperation operation, Context context) {
         return switch (operation.getKindCase()) {
-            case SEND -> new MoveSource(operation, context, volumes, users, claims);
+            case SEND -> new MoveSource(operation, context, volumes, users, claims, execRoot);
             case RECEIVE ->
                 operation.getReceive().getRelayId().isEmpty()
                         ? () -> {}
@@ -119,13 +131,29 @@ final class EngineVolumeOperator implements VolumeOperator {
                     "volume: operation failed: operation.id={} volume.name={}: {}",
                     operation.getId(),
                     operation.getVolumes(0).getName(),
-                    e.getMessage(),
+                    DumpFailure.withoutOutput(String.valueOf(e.getMessage())),
                     expected ? null : e);
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.FAILED)
                     .setError(expected ? String.valueOf(e.getMessage()) : "internal error: " + e)
                     .setRetryable(e instanceof RelayConnection.LostException)
                     .build();
+        }
+    }
+
+    @Override
+    public List<VolumeMark> marks() {
+        try {
+            return VolumeGeneration.all(volumesDirectory).entrySet().stream()
+                    .map(mark -> VolumeMark.newBuilder()
+                            .setName(mark.getKey())
+                            .setUid(mark.getValue().uid())
+                            .setGeneration(mark.getValue().number())
+                            .build())
+                    .toList();
+        } catch (IOException e) {
+            LOG.warn("volume: failed to list the copies of pinned volumes: {}", e.getMessage());
+            return List.of();
         }
     }
 

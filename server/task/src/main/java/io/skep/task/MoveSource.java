@@ -42,6 +42,7 @@ final class MoveSource implements VolumeWorker {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
+    private final Path execRoot;
     private final CountDownLatch tasksStopped = new CountDownLatch(1);
     private final VolumeProgress.Builder progress = VolumeProgress.newBuilder();
     private long reportedNanos;
@@ -52,7 +53,9 @@ final class MoveSource implements VolumeWorker {
             VolumeOperator.Context context,
             Supplier<Volumes> volumes,
             Supplier<VolumeUsers> users,
-            TaskVolumes claims) {
+            TaskVolumes claims,
+            Path execRoot) {
+        this.execRoot = execRoot;
         this.claims = claims;
         this.operation = operation;
         this.context = context;
@@ -87,7 +90,7 @@ final class MoveSource implements VolumeWorker {
                     .build()
                     .writeDelimitedTo(relay.output());
         }
-        Path scratch = volumes.get().staging().scratch();
+        Path scratch = volumes.get().staging().scratch(execRoot);
         try (TreeSender sender =
                 new TreeSender(roots, scratch, InstantSource.system(), relay.input(), relay.output())) {
             TreeSize size = sender.begin();

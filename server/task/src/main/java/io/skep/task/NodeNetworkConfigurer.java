@@ -17,7 +17,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -88,6 +92,7 @@ final class NodeNetworkConfigurer {
         try {
             networks.get().attacher(attachments);
             networks.get().cluster().configure(toConfig(networks.get(), own, next));
+            networks.get().cluster().setMissingAliases(missingAliases(next));
             networks.get().cluster().setDockerEngines(own.dockerEngines());
             networks.get()
                     .dataPath()
@@ -99,6 +104,23 @@ final class NodeNetworkConfigurer {
             LOG.error("failed to configure swarm networking on this node, will retry: {}", e.getMessage());
             retryLater(next);
         }
+    }
+
+    /** Reads the aliases that tasks on other engines lack, which managers send as {@code SERVICE_ID=ALIAS}. */
+    private static Map<String, Map<String, Set<String>>> missingAliases(ClusterNetworkConfig received) {
+        Map<String, Map<String, Set<String>>> byNetwork = new HashMap<>();
+        for (NetworkAttachment attachment : received.attachments()) {
+            for (String entry : attachment.getAliasesList()) {
+                int equals = entry.indexOf('=');
+                if (equals > 0) {
+                    byNetwork
+                            .computeIfAbsent(attachment.getNetwork().getId(), _ -> new HashMap<>())
+                            .computeIfAbsent(entry.substring(0, equals), _ -> new HashSet<>())
+                            .add(entry.substring(equals + 1));
+                }
+            }
+        }
+        return byNetwork;
     }
 
     /** Tries again later, with what managers have said by then. */

@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.common.Subnet;
+import io.skep.network.TaskDnsNames;
 import io.skep.network.overlay.EndpointAnnouncement;
 import io.skep.network.service.ServiceNetwork;
 import io.skep.wire.Endpoint;
@@ -8,9 +9,14 @@ import io.skep.wire.NetworkAttachment;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Task;
 import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the announcement that tells other nodes about a task's endpoint in an overlay network. */
@@ -31,10 +37,40 @@ final class TaskAnnouncement {
                 names,
                 task.getServiceAnnotations().getName(),
                 task.getServiceId(),
-                Set.copyOf(attachment.getAliasesList()),
+                fixedAliases(task, attachment),
                 virtualIp(task, attachment.getNetwork().getId()),
                 ingress ? ports(task) : List.of(),
                 ingress ? outside : null);
+    }
+
+    /** Returns the aliases that are in the task's spec, and therefore never change. */
+    private static Set<String> fixedAliases(Task task, NetworkAttachment attachment) {
+        return task.getSpec().getNetworksList().stream()
+                .filter(config ->
+                        config.getTarget().equals(attachment.getNetwork().getId()))
+                .flatMap(config -> config.getAliasesList().stream())
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the other aliases, such as those of the label io.skep.aliases. */
+    static Set<String> changeableAliases(Task task, NetworkAttachment attachment) {
+        Set<String> aliases = new HashSet<>(attachment.getAliasesList());
+        aliases.removeAll(fixedAliases(task, attachment));
+        return aliases;
+    }
+
+    /** Returns the names by which a task reaches itself. */
+    static TaskDnsNames dnsNames(Task task) {
+        Map<String, Set<String>> aliases = new HashMap<>();
+        for (NetworkAttachment attachment : task.getNetworksList()) {
+            if (!attachment.getNetwork().getSpec().getIngress()) {
+                aliases.put(attachment.getNetwork().getId(), Set.copyOf(attachment.getAliasesList()));
+            }
+        }
+        return new TaskDnsNames(
+                task.getServiceAnnotations().getName(),
+                aliases,
+                task.getEndpoint().getVirtualIpsCount() > 0);
     }
 
     private static @Nullable InetAddress virtualIp(Task task, String networkId) {
@@ -47,12 +83,18 @@ final class TaskAnnouncement {
     }
 
     private static List<ServiceNetwork.Port> ports(Task task) {
-        return task.getEndpoint().getPortsList().stream()
+        Stream<ServiceNetwork.Port> ingress = task.getEndpoint().getPortsList().stream()
                 .filter(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS && port.getPublishedPort() != 0)
                 .map(port -> new ServiceNetwork.Port(
                         port.getProtocol().name().toLowerCase(Locale.ROOT),
                         port.getPublishedPort(),
-                        port.getTargetPort()))
-                .toList();
+                        port.getTargetPort()));
+        Stream<ServiceNetwork.Port> bound = task.getSpec().getContainer().getHostOptions().getBoundPortsList().stream()
+                .map(port -> new ServiceNetwork.Port(
+                        port.getUdp() ? "udp" : "tcp",
+                        port.getPublishedPort(),
+                        port.getTargetPort(),
+                        Subnet.address(port.getAddress())));
+        return Stream.concat(ingress, bound).toList();
     }
 }

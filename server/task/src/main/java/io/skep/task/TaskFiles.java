@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * Provides the secrets and configs of tasks as files that are never written to disk.
  *
  * <p>Each task has a directory on a tmpfs with one file per secret and config, with the owner and mode from the service
- * spec. The files are bind-mounted into its container. Unless the directory is already in memory, as {@code /run} is, a
- * tmpfs is mounted for the first such task and unmounted after the last.
+ * spec. The files are bind-mounted into its container. The directory is a mount of its own, from the first such task to
+ * the last, because the files inherit its flags and {@code /run} is usually {@code noexec}.
  *
  * <p>The size is bounded by the managers: at most 500 KiB per secret and 1000 KiB per config. Thread-safe; changes to
  * the directory are serialized.
@@ -45,9 +45,11 @@ final class TaskFiles {
     private static final Logger LOG = LoggerFactory.getLogger(TaskFiles.class);
     private static final String SECRETS = "/run/secrets/";
     private static final String GOLANG = "golang";
-    private static final int MODE_BITS = 07777;
+    /** As in Docker, a file is never setuid or setgid. */
+    private static final int MODE_BITS = 0777;
 
     private final Path directory;
+    private boolean mounted;
     private Map<String, Secret> secrets = Map.of();
     private Map<String, Config> configs = Map.of();
 
@@ -117,14 +119,28 @@ final class TaskFiles {
         var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
         Files.createDirectories(directory.toAbsolutePath().getParent());
         if (!Files.isDirectory(directory)) {
+            mounted = false;
             Files.createDirectory(directory, ownerOnly);
         }
-        if (!isInMemory()) {
-            HostMounts.mount("tmpfs", directory, "tmpfs", List.of("nosuid", "nodev", "noexec", "mode=700"));
+        if (!mounted) {
+            mountDirectory();
+            mounted = true;
         }
         if (!Files.isDirectory(own)) {
             Files.createDirectory(own, ownerOnly);
         }
+    }
+
+    /** Keeps the files of running tasks, which an earlier daemon may have left on a mount with other flags. */
+    private void mountDirectory() throws IOException {
+        if (!isInMemory()) {
+            HostMounts.mount("tmpfs", directory, "tmpfs", List.of("mode=700"));
+            return;
+        }
+        if (!HostMounts.isMounted(directory.toRealPath())) {
+            HostMounts.mount(directory.toString(), directory, "", List.of("bind"));
+        }
+        HostMounts.mount("", directory, "", List.of("remount", "bind", "relatime"));
     }
 
     private boolean isInMemory() throws IOException {
@@ -175,9 +191,9 @@ final class TaskFiles {
                 return;
             }
         }
+        mounted = false;
         try {
-            Path parent = directory.toAbsolutePath().getParent();
-            if (!Files.getFileStore(directory).equals(Files.getFileStore(parent))) {
+            if (HostMounts.isMounted(directory.toRealPath())) {
                 LinuxFiles.unmount(directory, LinuxFiles.MNT_DETACH);
             }
             Files.delete(directory);

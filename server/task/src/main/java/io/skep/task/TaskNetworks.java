@@ -20,14 +20,17 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +57,12 @@ final class TaskNetworks {
 
     /** Held until a container is there, so that the end of another does not take its network away. */
     private final ReentrantLock lock = new ReentrantLock();
+
+    /** The latest version of each task, by id. An operation that is under way may have an older one. */
+    private final Map<String, Task> latest = new ConcurrentHashMap<>();
+
+    /** Held while a task's names are applied, so that an older version never overwrites a newer one. */
+    private final Object namesLock = new Object();
 
     TaskNetworks(Supplier<Networks> networks, Supplier<Containers> containers) {
         this.networks = networks;
@@ -137,25 +146,78 @@ final class TaskNetworks {
         return asked.build();
     }
 
+    /** Lets a task resolve its service's names to itself; called before its container starts. */
+    void register(Task task) {
+        latest.putIfAbsent(task.getId(), task);
+        applyNames(task.getId(), null);
+    }
+
+    /** Applies changed aliases to a task in the background. */
+    void update(Task task) {
+        Task before = latest.put(task.getId(), task);
+        if (before != null && !before.getNetworksList().equals(task.getNetworksList())) {
+            Thread.ofVirtual().name("task-aliases-" + task.getId()).start(() -> {
+                try {
+                    applyNames(task.getId(), containers.get().find(each -> isContainerOf(each, task)));
+                } catch (EngineException e) {
+                    LOG.warn("failed to apply changed aliases: task.id={}: {}", task.getId(), e.text());
+                }
+            });
+        }
+    }
+
+    private static boolean isContainerOf(ContainerRecord container, Task task) {
+        return task.getId().equals(container.getConfig().getLabelsMap().get(TaskContainer.LABEL_TASK));
+    }
+
+    private void applyNames(String taskId, @Nullable Container container) {
+        Networks local = networks.get();
+        synchronized (namesLock) {
+            Task task = latest.get(taskId);
+            if (task == null) {
+                return;
+            }
+            local.setTaskNames(TaskTemplates.name(task), TaskAnnouncement.dnsNames(task));
+            for (NetworkAttachment attachment : task.getNetworksList()) {
+                EndpointSettings endpoint = container == null ? null : discoverable(attachment, container);
+                if (endpoint != null) {
+                    local.cluster()
+                            .setAliases(
+                                    attachment.getNetwork().getId(),
+                                    endpoint.getEndpointId(),
+                                    TaskAnnouncement.changeableAliases(task, attachment));
+                }
+            }
+        }
+    }
+
+    /** Returns a container's endpoint on a network with service discovery, or null. */
+    private static @Nullable EndpointSettings discoverable(NetworkAttachment attachment, Container container) {
+        Network network = attachment.getNetwork();
+        return hasServiceDiscovery(network)
+                ? container
+                        .record()
+                        .getEndpointsMap()
+                        .get(network.getSpec().getAnnotations().getName())
+                : null;
+    }
+
     /**
      * Lets all nodes know a task by its names and its service, in each of its networks. Returns when that has been
      * handed to gossip: once the task is reported as running, an update withdraws the next one, and that news must not
      * overtake this.
      */
     void announce(Task task, Container container) throws IOException, InterruptedException {
+        latest.putIfAbsent(task.getId(), task);
+        applyNames(task.getId(), container);
         boolean announced = false;
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
-            EndpointSettings endpoint = container
-                    .record()
-                    .getEndpointsMap()
-                    .get(network.getSpec().getAnnotations().getName());
-            if (hasServiceDiscovery(network)
-                    && endpoint != null
-                    && !endpoint.getEndpointId().isEmpty()) {
+            EndpointSettings endpoint = discoverable(attachment, container);
+            if (endpoint != null && !endpoint.getEndpointId().isEmpty()) {
                 Set<String> names = new LinkedHashSet<>(endpoint.getDnsNamesList());
                 names.remove(TaskTemplates.name(task));
-                names.removeAll(attachment.getAliasesList());
+                names.removeAll(endpoint.getAliasesList());
                 networks.get()
                         .cluster()
                         .announce(
@@ -188,11 +250,8 @@ final class TaskNetworks {
         List<CompletableFuture<Void>> acknowledgements = new ArrayList<>();
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
-            EndpointSettings endpoint = container
-                    .record()
-                    .getEndpointsMap()
-                    .get(network.getSpec().getAnnotations().getName());
-            if (hasServiceDiscovery(network) && endpoint != null) {
+            EndpointSettings endpoint = discoverable(attachment, container);
+            if (endpoint != null) {
                 networks.get()
                         .cluster()
                         .withdraw(network.getId(), endpoint.getEndpointId())
@@ -220,6 +279,11 @@ final class TaskNetworks {
      * Removes the networks of a task whose container is gone, and earlier ones of their names, unless others need them.
      */
     void release(Task task) {
+        Networks local = networks.get();
+        synchronized (namesLock) {
+            latest.remove(task.getId());
+            local.setTaskNames(TaskTemplates.name(task), null);
+        }
         Set<String> names = swarmNetworks(task).stream()
                 .map(each -> each.getSpec().getAnnotations().getName())
                 .collect(Collectors.toSet());

@@ -3,15 +3,21 @@ package io.skep.task;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeClaims;
 import io.skep.common.EngineException;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
+import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.PathExchange;
+import io.skep.wire.AnonymousVolume;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,15 +27,42 @@ import org.slf4j.LoggerFactory;
 /** Checks this node's copies of a task's pinned volumes, and marks them with their generation. */
 final class TaskVolumes {
     private static final Logger LOG = LoggerFactory.getLogger(TaskVolumes.class);
+    private static final int ANONYMOUS_REPORTED_MAX = 32;
 
     private final Supplier<Volumes> volumes;
+    private final Supplier<Containers> containers;
+    private final WriterAdmission writers;
 
-    TaskVolumes(Supplier<Volumes> volumes) {
+    TaskVolumes(Supplier<Volumes> volumes, Supplier<Containers> containers) {
+        this.containers = containers;
         this.volumes = volumes;
+        this.writers = new WriterAdmission(
+                () -> containers.get().all().stream().map(Container::record).toList(), name -> {
+                    Volume volume = find(name);
+                    return volume == null ? Map.of() : volume.getLabelsMap();
+                });
+    }
+
+    /** See {@link WriterAdmission#admit}. */
+    WriterAdmission.Permit admit(Container container) throws TaskFailure {
+        return writers.admit(container.record());
+    }
+
+    /** Returns the first few volumes whose data ends with a container. Only its node knows those of the image. */
+    static List<AnonymousVolume> anonymous(ContainerRecord container) {
+        return container.getMountsList().stream()
+                .filter(mount -> mount.getType().equals("volume") && mount.getAnonymous() && mount.getWritable())
+                .limit(ANONYMOUS_REPORTED_MAX)
+                .map(mount -> AnonymousVolume.newBuilder()
+                        .setTarget(mount.getDestination())
+                        .setName(mount.getName())
+                        .build())
+                .toList();
     }
 
     /** Checks that no volume is missing or stale. Creating the container would create a missing one empty. */
     void require(Task task) throws TaskFailure, IOException {
+        takeOver(task);
         for (VolumeClaim claim : VolumeClaims.pinned(task)) {
             Volume volume = find(claim.getName());
             require(claim, volume);
@@ -43,9 +76,15 @@ final class TaskVolumes {
 
     /** Checks and marks the volumes of a task whose container exists. */
     void mark(Task task) throws TaskFailure, IOException {
+        takeOver(task);
         for (VolumeClaim claim : VolumeClaims.pinned(task)) {
             mark(claim);
         }
+    }
+
+    /** Synchronized because a task and its replacement may both try it. */
+    private synchronized void takeOver(Task task) throws IOException {
+        KeptVolumes.takeOver(task, containers.get(), volumes.get());
     }
 
     /** Checks a volume, and marks it if it exists. */
@@ -80,7 +119,7 @@ final class TaskVolumes {
     void markRunning(Task task) {
         try {
             mark(task);
-        } catch (TaskFailure | IOException e) {
+        } catch (TaskFailure | IOException | EngineException e) {
             LOG.warn("failed to mark a pinned volume: task.id={}: {}", task.getId(), e.getMessage());
         }
     }

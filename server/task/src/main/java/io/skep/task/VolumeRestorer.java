@@ -112,6 +112,15 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
 
     private static Path download(Restic restic, String snapshot, Path directory)
             throws IOException, InterruptedException {
+        prepareDownload(restic, snapshot, directory);
+        Path staged = restic.restore(snapshot, directory);
+        DiskSync.fileSystem(directory);
+        return staged;
+    }
+
+    /** Creates an empty directory, and checks that its disk has the space for a snapshot. */
+    static void prepareDownload(Restic restic, String snapshot, Path directory)
+            throws IOException, InterruptedException {
         AtomicFiles.deleteTree(directory);
         Files.createDirectories(directory);
         long needed = restic.size(snapshot);
@@ -120,9 +129,6 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
             throw new IOException("the backup needs " + DisplayFormat.bytes(needed) + ", and only "
                     + DisplayFormat.bytes(free) + " are free; free some space, or choose another node with --to");
         }
-        Path staged = restic.restore(snapshot, directory);
-        DiskSync.fileSystem(directory);
-        return staged;
     }
 
     /** The first check spares the tasks a restart that would be of no use. */

@@ -7,6 +7,7 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.record.ContainerStatus;
+import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributeView;
@@ -28,29 +30,36 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Backs up a volume of this node. A first pass uploads the data while its writers run, so that the final pass, for
- * which they are paused or stopped, reads only the files that have changed since.
+ * Backs up a volume or a bind source of this node. A first pass uploads the data while its writers run, so that the
+ * final pass, for which they are paused or stopped, reads only the files that have changed since.
  */
 final class VolumeSaver implements VolumeJobWorker.Job {
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
     private static final Duration TIMESTAMP_MARGIN = Duration.ofSeconds(2);
+    private static final int FINAL_PASSES_MAX = 3;
 
     private final Supplier<Containers> containers;
     private final Supplier<Volumes> volumes;
     private final Supplier<Execs> execs;
     private final TaskVolumes claims;
     private final BackupPauses pauses;
+    private final Lock uploads;
 
     VolumeSaver(
             Supplier<Containers> containers,
             Supplier<Volumes> volumes,
             Supplier<Execs> execs,
             TaskVolumes claims,
-            BackupPauses pauses) {
+            BackupPauses pauses,
+            Lock uploads) {
+        this.uploads = uploads;
         this.claims = claims;
         this.containers = containers;
         this.volumes = volumes;
@@ -62,42 +71,77 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     public String run(VolumeOperation operation, Restic restic, VolumeJobWorker.TaskStopper tasks)
             throws IOException, TaskFailure, InterruptedException {
         VolumeJobOrder order = operation.getJob();
-        String name = operation.getVolumes(0).getName();
-        String tag = ResticSnapshot.volumeTag(name);
-        Path data = requireData(operation.getVolumes(0));
+        VolumeClaim claim = operation.getVolumes(0);
+        Path data = requireData(claim);
         for (VolumeJob.Dump dump : order.getJob().getDumpsList()) {
-            dump(name, dump);
+            dump(claim, dump);
         }
+        uploads.lockInterruptibly();
+        try {
+            return upload(order, claim, data, restic, tasks);
+        } finally {
+            uploads.unlock();
+        }
+    }
+
+    private String upload(
+            VolumeJobOrder order, VolumeClaim claim, Path data, Restic restic, VolumeJobWorker.TaskStopper tasks)
+            throws IOException, InterruptedException {
+        String name = claim.getName();
+        long generation = order.getDataGeneration() > 0 ? order.getDataGeneration() : claim.getGeneration();
+        String tags = restic.asLatest(
+                ResticSnapshot.volumeTag(name) + "," + ResticSnapshot.generationTag(claim.getUid(), generation));
         VolumeJob.Mode mode = order.getJob().getMode();
         if (mode == VolumeJob.Mode.LIVE) {
-            return restic.backUp(data, order.getClusterId(), tag, Restic.TRANSFER_TIMEOUT)
+            return restic.backUp(data, order.getClusterId(), tags, Restic.TRANSFER_TIMEOUT)
                     .snapshot();
         }
         Instant start = Instant.now().minus(TIMESTAMP_MARGIN);
-        DiskSync.fileSystem(data);
+        sync(data);
         String first = restic.backUp(data, order.getClusterId(), ResticSnapshot.PARTIAL, Restic.TRANSFER_TIMEOUT)
                 .snapshot();
         if (mode == VolumeJob.Mode.STOP) {
             tasks.stop();
         }
-        Restic.Saved saved;
-        boolean undisturbed;
+        Duration limit = Duration.ofSeconds(order.getDowntimeLimitSeconds());
+        // A task that is about to start, as after a restore or an update, cannot be paused yet.
+        for (int attempt = 0; attempt < FINAL_PASSES_MAX; attempt++) {
+            Restic.Saved saved = finalPass(claim, limit, left -> {
+                markChangedFiles(data, start);
+                return restic.backUp(data, order.getClusterId(), tags, left.get(), "--parent", first);
+            });
+            if (saved.complete()) {
+                return saved.snapshot();
+            }
+            restic.forget(List.of(saved.snapshot()));
+        }
+        throw new IOException("the volume was in use during the final pass, because a container was started or"
+                + " unpaused in each of " + FINAL_PASSES_MAX + " attempts; see \"skep why\" for a task that keeps"
+                + " restarting");
+    }
+
+    /** The source of a bind may be a file. */
+    private static void sync(Path data) throws IOException {
+        DiskSync.fileSystem(Files.isDirectory(data) ? data : Objects.requireNonNull(data.getParent()));
+    }
+
+    private interface Pass {
+        Restic.Saved run(Supplier<Duration> timeLeft) throws IOException, InterruptedException;
+    }
+
+    /** Runs a pass while the writers are paused. The result is complete only if nothing wrote to the volume. */
+    private Restic.Saved finalPass(VolumeClaim claim, Duration limit, Pass pass)
+            throws IOException, InterruptedException {
         // In both modes, this includes standalone containers.
-        try (var _ = pauses.pause(running(name))) {
-            Duration limit = Duration.ofSeconds(order.getDowntimeLimitSeconds());
+        try (var _ = pauses.pause(running(claim))) {
             long paused = System.nanoTime();
-            Map<String, Object> before = states(name);
-            markChangedFiles(data, start);
+            Supplier<Duration> left = () -> limit.minusNanos(System.nanoTime() - paused);
+            Map<String, Object> before = states(claim);
             try {
-                saved = restic.backUp(
-                        data,
-                        order.getClusterId(),
-                        tag,
-                        limit.minusNanos(System.nanoTime() - paused),
-                        "--parent",
-                        first);
+                Restic.Saved saved = pass.run(left);
+                return new Restic.Saved(saved.snapshot(), saved.complete() && before.equals(states(claim)));
             } catch (IOException e) {
-                if (System.nanoTime() - paused < limit.toNanos()) {
+                if (left.get().isPositive()) {
                     throw e;
                 }
                 throw new IOException(
@@ -105,18 +149,19 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                                 + " s; raise it with \"skep backup configure --max-downtime\", or use a dump command",
                         e);
             }
-            undisturbed = saved.complete() && before.equals(states(name));
         }
-        if (!undisturbed) {
-            restic.forget(List.of(saved.snapshot()));
-            throw new IOException(
-                    "the volume was in use during the final pass, because a container was started or unpaused");
-        }
-        return saved.snapshot();
     }
 
     /** An empty or outdated directory must not become the newest backup. */
     private Path requireData(VolumeClaim claim) throws IOException, TaskFailure {
+        if (!claim.getHostPath().isEmpty()) {
+            Path source = BoundPath.of(claim.getHostPath()).real();
+            if (!Files.isDirectory(source) && !Files.isRegularFile(source)) {
+                throw new IOException(
+                        source + " is missing, or neither a directory nor a file; check that its disk is mounted");
+            }
+            return source;
+        }
         if (claim.getKind() == VolumeRecord.Kind.PINNED) {
             claims.mark(claim);
         }
@@ -131,8 +176,8 @@ final class VolumeSaver implements VolumeJobWorker.Job {
         return data;
     }
 
-    private void dump(String name, VolumeJob.Dump dump) throws IOException, InterruptedException {
-        for (Container container : running(name)) {
+    private void dump(VolumeClaim claim, VolumeJob.Dump dump) throws IOException, InterruptedException {
+        for (Container container : running(claim)) {
             if (dump.getServiceId().equals(container.record().getConfig().getLabelsOrDefault(SERVICE_LABEL, ""))) {
                 DumpCommand.run(execs.get(), container, dump.getCommand());
                 return;
@@ -140,25 +185,26 @@ final class VolumeSaver implements VolumeJobWorker.Job {
         }
     }
 
-    private List<Container> writers(String name) {
+    private List<Container> writers(VolumeClaim claim) throws IOException {
+        Predicate<MountPoint> ofData = claim.getHostPath().isEmpty()
+                ? mount -> mount.getType().equals("volume") && mount.getName().equals(claim.getName())
+                : BoundPath.of(claim.getHostPath())::contains;
         return containers.get().all().stream()
                 .filter(container -> container.record().getMountsList().stream()
-                        .anyMatch(mount -> mount.getType().equals("volume")
-                                && mount.getName().equals(name)
-                                && mount.getWritable()))
+                        .anyMatch(mount -> mount.getWritable() && ofData.test(mount)))
                 .toList();
     }
 
-    private List<Container> running(String name) {
-        return writers(name).stream()
+    private List<Container> running(VolumeClaim claim) throws IOException {
+        return writers(claim).stream()
                 .filter(container -> List.of(ContainerStatus.RUNNING, ContainerStatus.PAUSED)
                         .contains(container.record().getState().getStatus()))
                 .toList();
     }
 
     /** Changes when a writer starts, stops or is unpaused. One that runs unpaused never equals its earlier state. */
-    private Map<String, Object> states(String name) {
-        return writers(name).stream()
+    private Map<String, Object> states(VolumeClaim claim) throws IOException {
+        return writers(claim).stream()
                 .filter(container -> container.record().getState().getStatus() != ContainerStatus.CREATED)
                 .collect(Collectors.toMap(
                         Container::id,
@@ -175,7 +221,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
      * first one after them.
      */
     private static void markChangedFiles(Path data, Instant since) throws IOException {
-        DiskSync.fileSystem(data);
+        sync(data);
         Files.walkFileTree(data, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
@@ -184,10 +230,23 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                 }
                 if (attributes.isRegularFile()
                         && attributes.lastModifiedTime().toInstant().isAfter(since)) {
-                    Files.getFileAttributeView(file, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-                            .setTimes(attributes.lastModifiedTime(), null, null);
+                    try {
+                        Files.getFileAttributeView(file, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                                .setTimes(attributes.lastModifiedTime(), null, null);
+                    } catch (IOException e) {
+                        return visitFileFailed(file, e);
+                    }
                 }
                 return FileVisitResult.CONTINUE;
+            }
+
+            // A container that has just started may delete files. The pass is then repeated anyway.
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
+                if (e instanceof NoSuchFileException) {
+                    return FileVisitResult.CONTINUE;
+                }
+                throw e;
             }
         });
     }

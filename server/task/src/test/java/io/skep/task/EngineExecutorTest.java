@@ -12,6 +12,7 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.TestEngine;
 import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.device.DeviceMonitor;
+import io.skep.engine.file.ContainerUser;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.network.NetworkSettings;
 import io.skep.network.Networks;
@@ -87,6 +88,7 @@ final class EngineExecutorTest {
                     engine::containers,
                     () -> networks,
                     engine::volumes,
+                    new TaskTrees(engine::containers, engine::volumes, _ -> new ContainerUser(0, 0, List.of(), "/")),
                     engine.fences,
                     new EngineVolumeJobs(
                             engine::containers,
@@ -94,6 +96,8 @@ final class EngineExecutorTest {
                             engine::execs,
                             engine.fixture.directory,
                             engine.fixture.directory),
+                    engine.fixture.directory.resolve("volumes"),
+                    engine.fixture.directory,
                     engine.listeners,
                     this::pull,
                     () -> List.of("local"),
@@ -357,7 +361,7 @@ final class EngineExecutorTest {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .setHealthcheck(HealthConfig.newBuilder()
                         .addTest("CMD-SHELL")
-                        .addTest("[ ! -e /tmp/ill ] && [ -e /tmp/well ]")
+                        .addTest("echo no; echo database; [ ! -e /tmp/ill ] && [ -e /tmp/well ]")
                         .setInterval(Duration.newBuilder().setNanos(100_000_000))
                         .setStartPeriod(Duration.newBuilder().setSeconds(60))
                         .setRetries(1));
@@ -372,7 +376,18 @@ final class EngineExecutorTest {
         until(TaskState.RUNNING);
         Files.createFile(root.resolve("ill"));
         assertThat(until(TaskState.FAILED).getLast().getErr())
-                .contains("task: non-zero exit (137): dockerexec: unhealthy container");
+                .isEqualTo("task: non-zero exit (137): dockerexec: unhealthy container: health check exited with 1:"
+                        + " no database");
+    }
+
+    @Test
+    void reportsAnOomKill() throws Exception {
+        Task.Builder hungry = task("hungry", ContainerSpec.newBuilder(), "sh", "-c", "a=x; while :; do a=$a$a; done");
+        hungry.getSpecBuilder().getResourcesBuilder().getLimitsBuilder().setMemoryBytes(16 << 20);
+        worker.assign(hungry, TaskState.RUNNING);
+
+        assertThat(until(TaskState.FAILED).getLast().getErr())
+                .isEqualTo("task: non-zero exit (137): out of memory: the kernel killed a process of the container");
     }
 
     @Test
@@ -385,6 +400,15 @@ final class EngineExecutorTest {
 
         assertThat(told).extracting(TaskStatus::getState).doesNotContain(TaskState.RUNNING);
         assertThat(told.getLast().getErr()).contains("task: non-zero exit (3)");
+    }
+
+    @Test
+    void taskCompletingBeforeHealthyIsNeverRunning() throws Exception {
+        ContainerSpec.Builder spec = ContainerSpec.newBuilder()
+                .setHealthcheck(HealthConfig.newBuilder().addTest("CMD").addTest("false"));
+        worker.assign(task("early", spec, "true"), TaskState.RUNNING);
+
+        assertThat(until(TaskState.COMPLETE)).extracting(TaskStatus::getState).doesNotContain(TaskState.RUNNING);
     }
 
     /** Collects log lines. */

@@ -54,7 +54,7 @@ final class VolumeRestorerTest {
             VolumeRestorer restorer = new VolumeRestorer(
                     engine::volumes,
                     () -> new VolumeUsers(engine.containers(), engine.volumes()),
-                    new TaskVolumes(engine::volumes));
+                    new TaskVolumes(engine::volumes, engine::containers));
 
             assertThatThrownBy(() -> restorer.run(operation.build(), restic, new LateWriter(volume)))
                     .isInstanceOf(IOException.class)

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -32,6 +33,7 @@ class BackupRestoreTest {
     private static final String HOME = System.getProperty("skep.home");
     private static final String PASSWORD = "correct horse battery";
     private static final String IMAGE = "localhost:5000/app:1";
+    private static final String NOTES_IMAGE = "localhost:5000/notes:1";
 
     private final Lab lab = new Lab("backup", "10.62.77");
     private final LabSwarm swarm = new LabSwarm(lab);
@@ -41,6 +43,7 @@ class BackupRestoreTest {
     private final LabHost third = lab.add(4);
     private final SqliteWriter database = new SqliteWriter(lab, "shop_db");
     private final Path repository = lab.state().resolve("repository");
+    private final Path bound = lab.state().resolve("srv/notes");
 
     /** While this file exists, the worker's restic waits before the final pass. */
     private final Path gate = lab.state().resolve("gate");
@@ -80,6 +83,19 @@ class BackupRestoreTest {
                         "-h",
                         "/run/secrets")
                 .expect();
+        Path project = lab.state().resolve("site");
+        Files.createDirectories(project.resolve("html"));
+        Files.writeString(project.resolve("html/token"), "shipped");
+        Path compose = Files.writeString(project.resolve("compose.yaml"), """
+                services:
+                  web:
+                    image: %s
+                    command: httpd -f -h /html
+                    stop_grace_period: 0s
+                    ports: ["8081:80"]
+                    volumes: ["./html:/html:ro"]
+                    deploy: {replicas: 0}
+                """.formatted(IMAGE));
         first.docker("node", "update", "--label-add=database=no", first.name()).expect();
         first.skep("registry", "up").expect();
         first.docker("tag", "bb:1", IMAGE).expect();
@@ -92,6 +108,7 @@ class BackupRestoreTest {
                 LabSwarm.SOON,
                 () -> first.docker("push", IMAGE).status() == 0,
                 () -> "");
+        first.skep("stack", "deploy", "-c", compose.toString(), "site").expect();
     }
 
     @AfterAll
@@ -104,11 +121,15 @@ class BackupRestoreTest {
     }
 
     private static void awaitServedThrough(LabHost host) {
+        awaitServed(host, 8080, "s3cr3t-value");
+    }
+
+    private static void awaitServed(LabHost host, int port, String content) {
         Await.untilEquals(
-                "the task serves its secret through " + host.name(),
+                "the task serves its file through " + host.name(),
                 LabSwarm.SOON,
-                "s3cr3t-value",
-                () -> Shell.run("curl", "-sm1", "--noproxy", "*", "http://" + host.address() + ":8080/token")
+                content,
+                () -> Shell.run("curl", "-sm1", "--noproxy", "*", "http://" + host.address() + ":" + port + "/token")
                         .out());
     }
 
@@ -157,7 +178,12 @@ class BackupRestoreTest {
         List<String> acknowledged = database.acknowledged();
 
         assertThat(first.skep("backup", "run").expect())
-                .contains("volume shop_data: snapshot", "registry: snapshot", "state: snapshot", "retention: done");
+                .contains(
+                        "volume shop_data: snapshot",
+                        "registry: snapshot",
+                        "files: snapshot",
+                        "state: snapshot",
+                        "retention: done");
 
         Path restored = lab.state().resolve("restored");
         restic("restore", "latest", "--tag=volume=shop_data", "--target=" + restored);
@@ -265,7 +291,7 @@ class BackupRestoreTest {
                 .isEqualTo("inactive");
 
         assertThat(second.skep("restore", backup.toString(), "-i", key).expect())
-                .contains("Restored the registry's images");
+                .contains("Restored the registry's images", "Restored the shipped files");
 
         awaitServedThrough(second);
         Await.until(
@@ -280,6 +306,62 @@ class BackupRestoreTest {
 
     @Test
     @Order(6)
+    void aLabelBacksUpABindAndTheVolumeOfAnImage() throws IOException {
+        String container = second.docker("create", "--quiet", IMAGE).expect();
+        second.docker("commit", "--change=VOLUME /image", container, NOTES_IMAGE)
+                .expect();
+        second.docker("push", NOTES_IMAGE).expect();
+        second.docker("node", "update", "--label-add=notes=yes", worker.name()).expect();
+        Files.createDirectories(bound);
+        second.docker(
+                        "service",
+                        "create",
+                        "--detach",
+                        "--name=notes",
+                        "--constraint=node.labels.notes==yes",
+                        "--stop-grace-period=0s",
+                        "--mount=type=bind,src=" + bound + ",dst=/bind",
+                        NOTES_IMAGE,
+                        "sleep",
+                        "1000")
+                .expect();
+        swarm.awaitRunning(second, "notes", 1);
+        inNotes(worker, "echo a >/bind/note; echo b >/image/note").expect();
+        assertThat(second.skep("backup", "status").out())
+                .containsPattern("/image +image volume +unprotected")
+                .contains("--label-add", "io.skep.backup.mounts=/bind");
+
+        second.docker("service", "update", "--detach", "--label-add=io.skep.backup.mounts=/bind,/image", "notes")
+                .expect();
+        String bind = second.skep("volume", "ls").expect().replaceFirst("(?s).*(notes\\.bind\\S+).*", "$1");
+        second.skep("backup", "run", bind).expect();
+        inNotes(worker, "echo newer >/bind/note").expect();
+        second.skep("volume", "restore", bind).expect();
+
+        // The new task has the restored bind, and the volume of the former container.
+        awaitNotes(worker);
+        try (Stream<Path> beside = Files.list(bound.getParent())) {
+            assertThat(beside.filter(path -> !path.equals(bound)))
+                    .singleElement()
+                    .satisfies(kept -> assertThat(kept.resolve("note")).hasContent("newer"));
+        }
+    }
+
+    private static Shell.Result inNotes(LabHost host, String script) {
+        return host.docker(
+                "exec", host.docker("ps", "-q", "--filter=name=notes").expect(), "sh", "-c", script);
+    }
+
+    private static void awaitNotes(LabHost host) {
+        Await.untilEquals(
+                "the task has both notes",
+                LabSwarm.SOON,
+                "a b",
+                () -> inNotes(host, "echo $(cat /bind/note /image/note)").out().strip());
+    }
+
+    @Test
+    @Order(7)
     void theManualRestoresEverythingAfterTheLossOfAllNodes() throws IOException {
         List<String> rows = database.rows(database.awaitWrite(second));
         String definitions = definitions(second);
@@ -291,13 +373,16 @@ class BackupRestoreTest {
                 () -> read(second.log()));
         second.powerOff();
         worker.powerOff();
+        // The hosts share one file system.
+        Files.move(bound.getParent(), lab.state().resolve("lost"));
 
         for (String command : ManualPage.commands("operations/volume-backups.md", "## Restore everything")) {
             String local = command.replace("/mnt/backup/skep", repository.toString())
                     .replace("192.168.1.11", third.address())
-                    .replace("oak", third.name());
+                    .replace("--volumes", "--volumes --replace=" + worker.name() + "=" + third.name());
+            // It runs restic about twenty times.
             Shell.run(
-                            Shell.COMMAND_TIMEOUT,
+                            Shell.COMMAND_TIMEOUT.multipliedBy(3),
                             Map.of("DOCKER_HOST", third.socket(), "PATH", HOME + "/bin:" + System.getenv("PATH")),
                             List.of("bash", "-ec", "cd " + lab.state() + "; " + local))
                     .expect();
@@ -306,9 +391,14 @@ class BackupRestoreTest {
         assertThat(definitions(third)).isEqualTo(definitions);
         assertThat(database.awaitWrite(third)).isSameAs(third);
         assertThat(database.rows(third)).containsAll(rows);
+        awaitNotes(third);
         third.docker("service", "update", "--detach", "--image=" + IMAGE, "--constraint-rm=node.role==worker", "web")
                 .expect();
         awaitServedThrough(third);
+
+        // No node has had these files in a volume.
+        third.docker("service", "scale", "--detach", "site_web=1").expect();
+        awaitServed(third, 8081, "shipped");
     }
 
     private static String read(Path file) {

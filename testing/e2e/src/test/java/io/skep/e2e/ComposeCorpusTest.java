@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Deploys each Compose file below a directory to a manager that runs no containers; see {@code bin/compose-corpus}.
- * Images are neither pulled nor built.
+ * Deploys each Compose file below a directory to a drained manager; see {@code bin/compose-corpus}. Images are neither
+ * pulled nor built.
  */
 @Tag("privileged")
 @EnabledIfSystemProperty(named = "skep.compose.corpus", matches = ".+")
@@ -48,7 +48,6 @@ class ComposeCorpusTest {
     private enum Outcome {
         REJECTED_BY_COMPOSE,
         DEPLOYS,
-        DEPLOYS_WITH_RELATIVE_BINDS_VOLUME,
         DEPLOYS_WITH_IGNORE,
         NAMES_THE_KEY,
         FAILS
@@ -60,8 +59,8 @@ class ComposeCorpusTest {
         try (Lab lab = new Lab("corpus", "10.93.26");
                 Stream<Path> all = Files.walk(Path.of(System.getProperty("skep.compose.corpus")))) {
             LabHost manager = lab.add(1);
-            manager.start(EngineKind.SKEP);
-            new LabSwarm(lab).init(manager);
+            manager.startWithContainers();
+            new LabSwarm(lab).init(manager, "--availability", "drain");
             try (StackApi api = new StackApi(
                     () -> SocketEngineConnection.open(manager.directory().resolve("docker.sock")))) {
                 for (Path file :
@@ -105,8 +104,7 @@ class ComposeCorpusTest {
     private static Outcome tryOptions(StackApi api, Path file) throws IOException {
         Set<String> ignored = new HashSet<>();
         List<Diagnostic> errors = List.of();
-        for (Outcome outcome :
-                List.of(Outcome.DEPLOYS, Outcome.DEPLOYS_WITH_RELATIVE_BINDS_VOLUME, Outcome.DEPLOYS_WITH_IGNORE)) {
+        for (Outcome outcome : List.of(Outcome.DEPLOYS, Outcome.DEPLOYS_WITH_IGNORE)) {
             if (outcome == Outcome.DEPLOYS_WITH_IGNORE) {
                 errors.forEach(error -> System.out.println("compose-corpus:   " + error));
                 errors.stream()
@@ -114,8 +112,7 @@ class ComposeCorpusTest {
                         .forEach(error -> ignored.add(error.key()));
             }
             try {
-                RelativeBinds binds = outcome == Outcome.DEPLOYS ? RelativeBinds.CONFIG : RelativeBinds.VOLUME;
-                return deploysAndThenIsUpToDate(api, convert(file, binds, ignored)) ? outcome : Outcome.FAILS;
+                return deploysAndThenIsUpToDate(api, convert(file, ignored)) ? outcome : Outcome.FAILS;
             } catch (ComposeException e) {
                 errors = e.diagnostics().stream()
                         .filter(found -> found.severity() != Diagnostic.Severity.NOTE)
@@ -128,7 +125,7 @@ class ComposeCorpusTest {
                 : Outcome.FAILS;
     }
 
-    private static StackModel convert(Path file, RelativeBinds binds, Set<String> ignored) throws IOException {
+    private static StackModel convert(Path file, Set<String> ignored) throws IOException {
         ComposeInput input = new ComposeInput(
                 "app",
                 List.of(new ComposeSource(file.getFileName().toString(), Files.readAllBytes(file))),
@@ -138,7 +135,7 @@ class ComposeCorpusTest {
                 Set.of(),
                 ignored);
         Diagnostics diagnostics = new Diagnostics();
-        return StackConverter.convert(ComposeLoader.load(input, diagnostics), binds, diagnostics);
+        return StackConverter.convert(ComposeLoader.load(input, diagnostics), RelativeBinds.SHIP, diagnostics);
     }
 
     private static boolean deploysAndThenIsUpToDate(StackApi api, StackModel stack) throws IOException {

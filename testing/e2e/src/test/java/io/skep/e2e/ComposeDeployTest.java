@@ -127,6 +127,30 @@ class ComposeDeployTest {
               page: {file: ./token.txt, template_driver: golang}
             """;
 
+    /** Ends with its services, so that a test can add more. */
+    private static final String BLOG = """
+            x-quick: &quick
+              image: bb:1
+              command: sleep 3600
+              stop_grace_period: 100ms
+              deploy: {update_config: {monitor: 1s}, placement: {constraints: [node.role == manager]}}
+            secrets:
+              token: {file: ./token.txt}
+            services:
+              migrate:
+                <<: *quick
+                command: sh -c 'echo migrating to ${VERSION}; ${MIGRATION}'
+                secrets: [token]
+              web:
+                <<: *quick
+                command: sh -c '${START} && exec sleep 3600'
+                environment: [VERSION]
+                secrets: [token]
+                volumes: ["./site:/site:ro"]
+                depends_on:
+                  migrate: {condition: service_completed_successfully}
+            """;
+
     private final Lab lab = new Lab("comp", "10.93.24");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
@@ -203,13 +227,28 @@ class ComposeDeployTest {
             String[] services = {"plain_idle", "plain_full", "plain_outside"};
 
             stack("deploy", file, "--with-registry-auth").expect();
-            String specs = inspect("{{json .Spec}}", services);
+            String specs = specs(services);
             String idle = tasks("plain_idle");
             assertThat(specs).contains("/private:latest@sha256:");
 
             manager.docker("stack", "deploy", "--detach", "--with-registry-auth", "-c", file.toString(), "plain")
                     .expect();
-            assertThat(inspect("{{json .Spec}}", services)).isEqualTo(specs);
+            // Docker drops these labels, which are not part of the task spec.
+            assertThat(specs(services))
+                    .isEqualTo(specs.replace(
+                            "\"io.skep.aliases\":\"unused,box\",\"io.skep.binds\":\"locate\","
+                                    + "\"io.skep.binds.create\":\"/mnt\",\"io.skep.volumes\":\"keep\",",
+                            ""));
+            assertThat(stack("diff", file, "--with-registry-auth").expect().lines())
+                    .containsExactly(
+                            "update service plain_full",
+                            "  + Labels.io.skep.aliases: unused,box",
+                            "  + Labels.io.skep.binds: locate",
+                            "  + Labels.io.skep.binds.create: /mnt",
+                            "  + Labels.io.skep.volumes: keep",
+                            "  restarts no running task");
+            stack("deploy", file, "--with-registry-auth", "--detach").expect();
+            assertThat(specs(services)).isEqualTo(specs);
             assertThat(stack("diff", file, "--with-registry-auth", "--exit-code")
                             .expect())
                     .isEqualTo("Stack plain is up to date.");
@@ -230,7 +269,9 @@ class ComposeDeployTest {
                 """);
         assertThat(stack("deploy", file).expectFailure())
                 .contains("Service broken_migrate did not come up", "non-zero exit (3)", "  no such table")
-                .contains("broken_app: ", "waiting for service broken_migrate");
+                .contains("Not started, because a dependency did not come up: broken_app")
+                .doesNotContain("Service broken_app did not come up")
+                .endsWith("broken_migrate did not come up; fix the cause and deploy again");
 
         write("broken/compose.yaml", """
                 services:
@@ -247,6 +288,193 @@ class ComposeDeployTest {
         assertThat(services("broken")).containsExactly("broken_first", "broken_second");
     }
 
+    @Test
+    void aFailedUpdateLeavesTheOldVersionServing() throws IOException {
+        Path file = write("blog/compose.yaml", BLOG);
+        release("blog", "1", "true", "true");
+        stack("deploy", file).expect();
+        assertThat(skep("stack", "rollback", "blog").expectFailure()).contains("has no previous deploy");
+        String web = tasks("blog_web");
+
+        release("blog", "2", "false", "true");
+        assertThat(stack("deploy", file, "--detach").expectFailure())
+                .contains("Service blog_migrate did not come up", "  migrating to 2", "the stack was rolled back");
+        assertThat(tasks("blog_web")).isEqualTo(web);
+        assertThat(skep("secret", "versions", "blog_token").expect()).containsPattern("(?m)^1 .* current");
+
+        // The job stays failed, and the version that has run before starts regardless.
+        assertThat(stack("deploy", file, "--no-rollback").expectFailure()).contains("the changes so far stay");
+        manager.docker("service", "update", "--detach", "--force", "blog_web").expect();
+        Await.until(
+                "web is restarted",
+                LabSwarm.SOON,
+                () -> {
+                    String now = running("blog_web");
+                    return !now.isEmpty() && !now.contains(web);
+                },
+                () -> "");
+        assertThat(version("blog_web")).isEqualTo("1 token-1 page-1");
+
+        release("blog", "3", "true", "false");
+        Shell.Result failed = stack("deploy", file);
+        assertThat(failed.out()).contains("blog_migrate: 1/1 completed");
+        assertThat(failed.expectFailure())
+                .contains("Service blog_web did not come up")
+                .endsWith("blog_web did not come up; the stack was rolled back; fix the cause and deploy again");
+        assertThat(version("blog_web")).isEqualTo("1 token-1 page-1");
+        assertThat(skep("stack", "rollback", "blog").expect()).contains("is already as it was");
+    }
+
+    @Test
+    void rollsBackListsAndRemovesAStack() throws IOException {
+        String cache = "  cache: {<<: *quick, volumes: [\"data:/data\"], ports: [\"127.0.0.1:8027:80\"]}\n";
+        String volumes = "volumes: {data: }\n";
+        Path file = write("wiki/compose.yaml", BLOG + cache + "  old: {<<: *quick}\n" + volumes);
+        release("wiki", "1", "true", "true");
+        stack("deploy", file).expect();
+        String untouched = inspect("{{.Version.Index}}", "wiki_cache");
+
+        write("wiki/compose.yaml", BLOG + cache + "  new: {<<: *quick}\n" + volumes);
+        release("wiki", "2", "true", "true");
+        stack("deploy", file, "--prune").expect();
+        assertThat(version("wiki_web")).isEqualTo("2 token-2 page-2");
+        // Only the record now refers to the first version of the secret and of the files.
+        for (String service : List.of("wiki_web", "wiki_migrate")) {
+            manager.docker("service", "update", "--detach", "--label-add", "a=b", service)
+                    .expect();
+        }
+        assertThat(skep("stack", "rollback", "wiki").expect()).contains("Stack wiki is rolled back.");
+        assertThat(version("wiki_web")).isEqualTo("1 token-1 page-1");
+        assertThat(services("wiki")).containsExactly("wiki_cache", "wiki_migrate", "wiki_old", "wiki_web");
+        assertThat(inspect("{{.Version.Index}}", "wiki_cache")).isEqualTo(untouched);
+
+        // A record cannot bring in a spec that the cluster never accepted.
+        Path forged = write("wiki/record.json", """
+                {"Services": [{"Name": "wiki_web", "Spec": {"Name": "wiki_web"}}]}""");
+        assertThat(manager.docker("config", "create", "wiki_skep-rollback-2", forged.toString())
+                        .expectFailure())
+                .contains("does not have the spec in it");
+
+        write("wiki/compose.yaml", BLOG + cache + "  old: {<<: *quick}\n" + volumes);
+        release("wiki", "1", "true", "true");
+        skep("secret", "rotate", "wiki_token", write("wiki/rotated", "rotated ").toString())
+                .expect();
+        Shell.Result again = stack("deploy", file);
+        assertThat(again.expect()).contains("Stack wiki is up to date.");
+        assertThat(again.toString()).contains("secret wiki_token was rotated, and keeps that value");
+        assertThat(version("wiki_web")).isEqualTo("1 rotated page-1");
+
+        assertThat(skep("stack", "ls").expect()).containsPattern("wiki +4 +3/3 +127.0.0.1:8027->80/tcp");
+        assertThat(skep("stack", "ps", "wiki", "--format", "json").expect())
+                .contains("\"Name\":\"wiki_cache.1\"", "\"State\":\"complete\"", "127.0.0.1:8027->80/tcp");
+        assertThat(skep("stack", "rm", "wiki").expect()).contains("Volumes are kept: wiki_data;");
+        for (String kind : List.of("service", "secret", "config", "network")) {
+            assertThat(manager.docker(kind, "ls").expect()).doesNotContain("wiki_");
+        }
+        assertThat(manager.docker("volume", "ls").expect()).contains("wiki_data");
+    }
+
+    @Test
+    void groupsNotesAndEndsWithTheServiceThatLacksARestartPolicy() throws IOException {
+        Path file = write("once/compose.yaml", """
+                x-idle: &idle {image: "bb:1", expose: [80], scale: 0}
+                services:
+                  setup: {image: "bb:1", command: "true", deploy: {placement: {constraints: [node.role == manager]}}}
+                  a: *idle
+                  b: *idle
+                  c: *idle
+                """);
+        String errors = stack("deploy", file).expectFailure();
+        assertThat(errors)
+                .containsOnlyOnce("expose")
+                .contains("  likewise b, c")
+                .containsOnlyOnce("did not come up: it exited with 0")
+                .containsSubsequence(
+                        "likewise", "Service once_setup did not come up", "add restart: \"no\" if it should run once")
+                .endsWith("once_setup did not come up; fix the cause and deploy again");
+        skep("stack", "rm", "once").expect();
+    }
+
+    @Test
+    void schedulesAndSuspendsJobs() throws IOException {
+        Path file = write("cron/compose.yaml", """
+                services:
+                  often: {image: "bb:1", command: "true", deploy: {labels: {io.skep.schedule: "@every 15m"}}}
+                  nightly: {image: "bb:1", command: "true", deploy: {labels: {io.skep.schedule: "0 3 ? * *"}}}
+                """);
+        assertThat(stack("deploy", file).expect()).contains("cron_often: scheduled", "cron_nightly: scheduled");
+        manager.docker(
+                        "service",
+                        "create",
+                        "--no-resolve-image",
+                        "--name=idle",
+                        "--mode=replicated-job",
+                        "--replicas=0",
+                        "--label=io.skep.schedule=*/2 * * * * *",
+                        "--constraint=node.role==manager",
+                        "bb:1",
+                        "true")
+                .expect();
+        assertThat(skep("job", "run", "idle").expectFailure())
+                .contains("job idle is suspended", "docker service scale idle=1");
+        assertThat(skep("job", "ls").expect())
+                .containsPattern("(?m)^cron_often +@every 15m .*[0-9]:[0-9]{2}")
+                .containsPattern("(?m)^cron_nightly +0 3 \\? \\* \\* .* 03:00")
+                .containsPattern("(?m)^idle .* UTC +- +- +suspended$");
+        manager.docker("service", "scale", "--detach", "idle=1", "cron_often=0").expect();
+        assertThat(skep("job", "ls").expect()).containsPattern("(?m)^cron_often .* suspended$");
+        Await.until(
+                "the resumed job has run",
+                LabSwarm.SOON,
+                () -> manager.docker("service", "ps", "idle").expect().contains("Complete "),
+                () -> skep("job", "ls").out());
+        manager.docker("service", "rm", "idle", "cron_often", "cron_nightly").expect();
+    }
+
+    @Test
+    void anOperatorDeploysFailsAndRollsBack() throws IOException {
+        skep("access", "socket", "team", "--role", "operator", "--stack", "team")
+                .expect();
+        Path socket = manager.directory().resolve("data/sockets/team/docker.sock");
+        Await.until("the socket exists", LabSwarm.SOON, () -> Files.exists(socket), () -> "");
+        String host = "unix://" + socket;
+        String file = write("team/compose.yaml", BLOG).toString();
+        release("team", "1", "true", "true");
+        assertThat(skepAt(host, "stack", "deploy", "other", "-c", file).expectFailure())
+                .contains("access denied");
+        skepAt(host, "stack", "deploy", "-c", file).expect();
+        release("team", "2", "true", "true");
+        skepAt(host, "stack", "deploy", "-c", file).expect();
+        assertThat(version("team_web")).isEqualTo("2 token-2 page-2");
+        skepAt(host, "stack", "rollback", "team").expect();
+        assertThat(version("team_web")).isEqualTo("1 token-1 page-1");
+
+        release("team", "3", "false", "true");
+        assertThat(skepAt(host, "stack", "deploy", "-c", file).expectFailure())
+                .contains("  migrating to 3", "the stack was rolled back;");
+        assertThat(version("team_web")).isEqualTo("1 token-1 page-1");
+        assertThat(skep("secret", "versions", "team_token").expect()).containsPattern("(?m)^1 .* current");
+        skepAt(host, "stack", "rm", "team").expect();
+    }
+
+    /** Writes a version of {@link #BLOG}, with the commands that decide whether its job and its service succeed. */
+    private void release(String stack, String version, String migration, String start) throws IOException {
+        write(stack + "/.env", "VERSION=" + version + "\nMIGRATION=" + migration + "\nSTART=" + start + "\n");
+        write(stack + "/token.txt", "token-" + version + " ");
+        write(stack + "/site/page", "page-" + version);
+    }
+
+    private String running(String service) {
+        return manager.docker("ps", "-f", "name=" + service, "--format", "{{.Label \"com.docker.swarm.task.id\"}}")
+                .expect();
+    }
+
+    private String version(String service) {
+        String container = manager.docker("ps", "-q", "-f", "name=" + service).expect();
+        return manager.docker("exec", container, "sh", "-c", "echo -n $VERSION ''; cat /run/secrets/token /site/page")
+                .expect();
+    }
+
     private Path write(String name, String content) throws IOException {
         Path file = lab.state().resolve(name);
         Files.createDirectories(file.getParent());
@@ -254,12 +482,21 @@ class ComposeDeployTest {
     }
 
     private Shell.Result stack(String subcommand, Path file, String... options) {
-        List<String> command = new ArrayList<>(
-                List.of(System.getProperty("skep.home") + "/bin/skep", "stack", subcommand, "-c", file.toString()));
-        command.addAll(List.of(options));
+        List<String> arguments = new ArrayList<>(List.of("stack", subcommand, "-c", file.toString()));
+        arguments.addAll(List.of(options));
+        return skep(arguments.toArray(String[]::new));
+    }
+
+    private Shell.Result skep(String... arguments) {
+        return skepAt(manager.socket(), arguments);
+    }
+
+    private Shell.Result skepAt(String host, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(System.getProperty("skep.home") + "/bin/skep"));
+        command.addAll(List.of(arguments));
         return Shell.run(
                 LabSwarm.SOON.multipliedBy(3),
-                Map.of("DOCKER_HOST", manager.socket(), "DOCKER_CONFIG", lab.state() + "/docker-config"),
+                Map.of("DOCKER_HOST", host, "DOCKER_CONFIG", lab.state() + "/docker-config"),
                 command);
     }
 
@@ -267,6 +504,14 @@ class ComposeDeployTest {
         List<String> command = new ArrayList<>(List.of("service", "inspect", "--format", format));
         command.addAll(List.of(services));
         return manager.docker(command.toArray(String[]::new)).expect();
+    }
+
+    /** The docker CLI sends the two references to one secret in random order. */
+    private String specs(String... services) {
+        return inspect("{{json .Spec}}", services)
+                .replaceAll(
+                        "(\\{\"File\":\\{\"Name\":\"other\"[^}]*}[^}]*}),(\\{\"File\":\\{\"Name\":\"token\"[^}]*}[^}]*})",
+                        "$2,$1");
     }
 
     private List<String> services(String stack) {

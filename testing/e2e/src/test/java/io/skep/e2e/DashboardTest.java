@@ -157,6 +157,16 @@ class DashboardTest {
     @Test
     @Order(4)
     void scalesUpdatesAndRollsBack() {
+        // Another write between the page's read and its update is a conflict, once.
+        browser.run("""
+                const send = window.fetch;
+                window.fetch = async (url, options) => {
+                  if (String(url).includes('/update')) {
+                    window.fetch = send;
+                    await send(url, options);
+                  }
+                  return send(url, options);
+                };""");
         browser.press("Scale");
         browser.type("x-1");
         browser.awaitText("Enter a whole number");
@@ -172,6 +182,22 @@ class DashboardTest {
         browser.press("Roll back");
         confirm("Roll back");
         browser.awaitText("The last update was rolled back", "3 of 3 tasks running");
+    }
+
+    @Test
+    @Order(4)
+    void linksNoPortOfANodeThatIsDown() {
+        Object tags = browser.run("""
+                return Promise.all(['ui/service-table.js', 'state/cluster.js', 'state/model.js']
+                    .map((path) => import(new URL(path, document.querySelector('script[type=module]').src))))
+                  .then(([{ portLinks }, { cluster }, { findService, tasksOfService }]) => {
+                    const { ID } = findService('sensor');
+                    const service = { ID, Endpoint: { Ports: [{ PublishMode: 'host', Protocol: 'tcp', PublishedPort: 81, TargetPort: 80 }] } };
+                    const { Status } = cluster.nodes.get(tasksOfService(ID)[0].nodeId);
+                    return ['down', 'ready'].map((State) => Object.assign(Status, { State }) && portLinks(service)[0][1].tag).join();
+                  });""");
+
+        assertThat(tags).isEqualTo("span,a");
     }
 
     @Test
@@ -205,6 +231,8 @@ class DashboardTest {
         browser.fill("Compose file", "services:\n  app:\n    imag: bb:1\n");
         browser.press("Preview changes");
         browser.awaitText("compose.yaml:3");
+        assertThat(browser.run("return document.querySelector('.line-numbers').dataset.numbers"))
+                .isEqualTo("1 2 3 4");
         String compose = "services:\r\n  app:\r\n    image: bb:1\r\n    deploy:\r\n      replicas: ${COUNT}\r\n";
         browser.upload(Files.writeString(lab.state().resolve("compose.yaml"), compose, StandardCharsets.UTF_16));
         browser.upload(Files.writeString(lab.state().resolve(".env"), "COUNT=0\n"));
@@ -219,6 +247,48 @@ class DashboardTest {
     }
 
     @Test
+    @Order(5)
+    void editorRunsAMigrationBeforeItsDependents() {
+        String compose = """
+                x-quick: &quick {image: "bb:1", stop_grace_period: 0s}
+                services:
+                  migrate: {<<: *quick, command: [sh, -c, "%s"]}
+                  app:
+                    <<: *quick
+                    environment: {VERSION: %s}
+                    depends_on: {migrate: {condition: service_completed_successfully}}
+                """;
+        browser.press("Stacks");
+        browser.press("Deploy a stack");
+        browser.fill("Stack name", "wiki");
+        deployFromEditor(compose.formatted("true", 1), "create service wiki_app");
+        browser.awaitText("wiki_migrate");
+        swarm.awaitRunning(manager, "wiki_app", 1);
+        String task = docker("service", "ps", "-q", "wiki_app");
+
+        browser.press("Edit");
+        browser.press("Preview changes");
+        browser.awaitText("No changes: the stack already matches this file.");
+        deployFromEditor(compose.formatted("echo no such table; false", 2), "update service wiki_app");
+        browser.awaitText("the stack was rolled back");
+        browser.awaitText("last log line: no such table");
+        assertThat(docker("service", "ps", "-q", "wiki_app")).isEqualTo(task);
+
+        deployFromEditor(compose.formatted("echo done", 3), "update service wiki_app");
+        browser.awaitText("2 services");
+        assertThat(docker("service", "inspect", "--format", "{{.Spec.TaskTemplate.ContainerSpec.Env}}", "wiki_app"))
+                .isEqualTo("[VERSION=3]");
+        manager.skep("stack", "rm", "wiki").expect();
+    }
+
+    private void deployFromEditor(String compose, String change) {
+        browser.fill("Compose file", compose);
+        browser.press("Preview changes");
+        browser.awaitTextIn(".changes", change);
+        browser.press("Deploy");
+    }
+
+    @Test
     @Order(6)
     void backsUpMovesAndRestoresVolume() throws IOException {
         Path repository = lab.state().resolve("repository");
@@ -227,9 +297,11 @@ class DashboardTest {
                 "{'IntervalSeconds': 0, 'Repository': {'Location': '" + repository + "', 'Password': 'x'}}");
         browser.press("Volumes");
         browser.awaitText("shop_data pinned current " + manager.name() + " shop_db", "never", "Backed up to");
+        browser.awaitText("shop_db /data volume shop_data unprotected");
         browser.press("Back up");
         confirm("Back up");
         browser.awaitTextIn("tbody", " s ago");
+        browser.awaitText("shop_db /data volume shop_data backed up");
         audit.check("volumes");
 
         docker("exec", "shop_db.1", "sh", "-c", "echo second >/data/rows");
@@ -323,6 +395,8 @@ class DashboardTest {
         browser.type(Browser.ESCAPE);
         browser.press("Overview");
         browser.awaitTextIn(".findings", "backup of volume shop_data failed");
+        browser.press("Volumes");
+        browser.awaitText("shop_data pinned no recent backup");
     }
 
     @Test

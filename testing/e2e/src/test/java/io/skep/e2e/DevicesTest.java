@@ -198,6 +198,38 @@ class DevicesTest {
     }
 
     @Test
+    void theNvidiaRuntimeUsesTheCdiSpec() {
+        assertThat(run(manager, "--runtime=nvidia").expectFailure()).contains("nvidia-ctk cdi generate");
+        write(manager, "/run/cdi/nvidia.yaml", """
+                cdiVersion: 1.1.0
+                kind: nvidia.com/gpu
+                devices:
+                  - name: "0"
+                    containerEdits:
+                      deviceNodes:
+                        - {path: /dev/nvidia0, type: c, major: 1, minor: 5}
+                        - {path: /dev/nvidia-closed, type: c, major: 1, minor: 11, permissions: none}
+                """);
+        try {
+            assertThat(manager.docker(
+                                    "run",
+                                    "--rm",
+                                    "--network=none",
+                                    "--runtime=nvidia",
+                                    "--env=NVIDIA_VISIBLE_DEVICES=all",
+                                    "bb:1",
+                                    "sh",
+                                    "-c",
+                                    "echo /dev/nvidia*; true </dev/nvidia0 && ! (true >/dev/nvidia-closed) 2>&1")
+                            .expect())
+                    .startsWith("/dev/nvidia-closed /dev/nvidia0")
+                    .endsWith("Operation not permitted");
+        } finally {
+            manager.exec("rm", "/run/cdi/nvidia.yaml").expect();
+        }
+    }
+
+    @Test
     void aGlobalServiceRunsWhereTheGpusAre() {
         swarm.createService(
                 manager, "codec", "--mode=global", "--label=io.skep.gpus=2", "--label=io.skep.devices=/dev/dri");

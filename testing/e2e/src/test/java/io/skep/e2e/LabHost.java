@@ -63,7 +63,13 @@ final class LabHost {
 
     /** Starts an engine that answers on the socket of this host and waits for it. */
     void start(EngineKind engine, String... flags) {
+        start(List.of(), engine, flags);
+    }
+
+    /** Starts an engine through another command, such as {@code env}. */
+    void start(List<String> within, EngineKind engine, String... flags) {
         List<String> command = new ArrayList<>(List.of("start", String.valueOf(number), "--"));
+        command.addAll(within);
         command.addAll(engine.command(this, hosts("cgroup")));
         command.addAll(List.of(flags));
         lab.hosts(command.toArray(String[]::new));

@@ -21,7 +21,7 @@ class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4})
+    @ValueSource(ints = {1, 2, 3, 4, 5})
     void readsDataOfEveryStoredFormat(int format) throws Exception {
         // Both names are in the data.
         try (Lab lab = new Lab("stored", "10.97.0")) {
@@ -43,7 +43,7 @@ class StoredDataTest {
             Await.untilEquals(
                     "containers that run again",
                     Duration.ofSeconds(60),
-                    format < 4 ? 4 : 6,
+                    format < 4 ? 4 : format + 2,
                     () -> host.docker("ps", "-q", "-f", "status=running")
                             .lines()
                             .size());

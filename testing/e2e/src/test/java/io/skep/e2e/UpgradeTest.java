@@ -71,6 +71,9 @@ class UpgradeTest {
             assertThat(configureBackups(first).expectFailure()).contains("a backup repository needs feature level 4");
             assertThat(useServiceFeatures(first))
                     .allSatisfy(result -> assertThat(result.expectFailure()).contains("needs feature level 4"));
+            assertThat(createJobWithLabel(first, "io.skep.network-mode=none").expectFailure())
+                    .contains("the label io.skep.network-mode needs feature level 5");
+            assertThat(deployProject(first).expectFailure()).contains("failed to ship ./conf", "feature level 5");
 
             upgrade(third);
             load.stopAndJoin();
@@ -97,7 +100,19 @@ class UpgradeTest {
         useServiceFeatures(first).forEach(Shell.Result::expect);
         assertThat(third.skep("secret", "versions", "secret-a").expect()).containsPattern("(?m)^2 ");
         assertThat(third.skep("job", "ls").expect()).contains("0 0 29 2 *");
+        deployProject(first).expect();
+        assertThat(third.docker("service", "logs", "--raw", "app_job").expect()).isEqualTo("shipped");
         downgradesAreRefused(third, released);
+    }
+
+    private Shell.Result deployProject(LabHost manager) throws IOException {
+        Files.writeString(
+                Files.createDirectories(lab.state().resolve("app/conf")).resolve("word"), "shipped\n");
+        Path file = Files.writeString(lab.state().resolve("app/compose.yaml"), """
+                services:
+                  job: {image: "bb:1", command: cat /conf/word, volumes: ["./conf:/conf:ro"], deploy: {mode: replicated-job}}
+                """);
+        return manager.skep("stack", "deploy", "--resolve-image=never", "-c", file.toString());
     }
 
     /** Rotates a secret, sets a node policy, and creates a service with each kind of label. */
@@ -252,14 +267,14 @@ class UpgradeTest {
         Await.untilEquals(
                 "the level in use is stored",
                 LabSwarm.SOON,
-                "4\n",
+                "5\n",
                 () -> Shell.run("cat", level.toString()).out());
         host.stop();
         Files.writeString(level, "99\n");
         assertThat(host.exec(EngineKind.skepd(), "--data-root", host.directory() + "/data")
                         .expectFailure())
                 .contains("the cluster uses feature level 99");
-        Files.writeString(level, "4\n");
+        Files.writeString(level, "5\n");
 
         host.startRelease(released);
         Await.until(

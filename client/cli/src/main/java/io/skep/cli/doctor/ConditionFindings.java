@@ -4,6 +4,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.NodeCondition;
 import io.skep.config.ListenHost;
+import io.skep.control.model.Nodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Turns the node conditions that the local daemon reports into {@code skep doctor} findings. */
 public final class ConditionFindings {
     private static final String SUBJECT = "conditions";
+    private static final String CONTAINERD = "containerd";
     private static final String UNIX = "unix://";
     private static final int TIMEOUT_SECONDS = 10;
 
@@ -52,6 +54,14 @@ public final class ConditionFindings {
                 .join();
     }
 
+    /** Appends the conditions to the checks of the host. That containerd is installed is not OK if it does not work. */
+    public static void addTo(List<DoctorFinding> checks, List<DoctorFinding> conditions) {
+        if (conditions.stream().anyMatch(condition -> condition.subject().equals(CONTAINERD))) {
+            checks.removeIf(check -> check.subject().equals(CONTAINERD) && check.level() == DoctorFinding.Level.OK);
+        }
+        checks.addAll(conditions);
+    }
+
     private static List<DoctorFinding> query(List<String> hosts) {
         for (String host : hosts) {
             try {
@@ -69,7 +79,14 @@ public final class ConditionFindings {
             String node = condition.get("Node") instanceof String name ? "node " + name + ": " : "";
             String text =
                     NodeCondition.text(JsonFields.message(condition, "Message"), String.valueOf(condition.get("Fix")));
-            findings.add(DoctorFinding.warn(JsonFields.text(condition, "Type").replace('_', ' '), node + text, ""));
+            String type = JsonFields.text(condition, "Type");
+            String subject = type.equals(NodeCondition.Type.RUNTIME_UNAVAILABLE.id()) && node.isEmpty()
+                    ? CONTAINERD
+                    : type.replace('_', ' ');
+            findings.add(
+                    node.isEmpty() && Nodes.isBlocking(type)
+                            ? DoctorFinding.fail(subject, text, "")
+                            : DoctorFinding.warn(subject, node + text, ""));
         }
         return findings.isEmpty() ? List.of(DoctorFinding.ok(SUBJECT, "no node conditions reported")) : findings;
     }

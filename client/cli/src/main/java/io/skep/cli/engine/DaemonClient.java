@@ -50,10 +50,19 @@ public final class DaemonClient {
     }
 
     /** Signals that the daemon rejected a request or is unreachable. The message is shown to the user. */
-    public static final class RequestException extends IOException {
+    public static sealed class RequestException extends IOException {
         private static final long serialVersionUID = 1;
 
         public RequestException(String message) {
+            super(message);
+        }
+    }
+
+    /** Signals that no daemon responded. */
+    public static final class NoResponseException extends RequestException {
+        private static final long serialVersionUID = 1;
+
+        NoResponseException(String message) {
             super(message);
         }
     }
@@ -65,6 +74,14 @@ public final class DaemonClient {
      */
     public Map<?, ?> get(String path) throws IOException {
         return document(send("GET", path, new byte[0], JSON_TYPE));
+    }
+
+    /** Asks for an array of documents. */
+    public List<Map<?, ?>> list(String path) throws IOException {
+        if (parse(send("GET", path, new byte[0], JSON_TYPE), 200) instanceof List<?> list) {
+            return list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList();
+        }
+        throw new RequestException("the daemon responded with status 200");
     }
 
     /**
@@ -105,21 +122,26 @@ public final class DaemonClient {
     private byte[] send(String method, String path, byte[] content, String type) throws IOException {
         try (EngineConnection connection = connect()) {
             ApiExchange exchange = ApiExchange.send(connection, method, path, type, content);
-            int status = exchange.status();
-            byte[] body = exchange.readBody(RESPONSE_BYTES_MAX);
-            if (status == 200) {
-                return body;
+            if (exchange.status() != 200) {
+                throw rejection(exchange);
             }
-            if (parse(body, status) instanceof Map<?, ?> refusal && refusal.get("message") instanceof String message) {
-                throw new RequestException(
-                        status == 404 && message.equals("page not found")
-                                ? "the daemon does not support this request: it is not Skep, or an older version"
-                                : message);
-            }
-            throw new RequestException("the daemon responded with status " + status);
+            return exchange.readBody(RESPONSE_BYTES_MAX);
         } catch (ApiExchange.UnreachableException e) {
-            throw new RequestException(String.valueOf(e.getMessage()));
+            throw new NoResponseException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Reads the error of a response. */
+    public static RequestException rejection(ApiExchange exchange) throws IOException {
+        int status = exchange.status();
+        if (parse(exchange.readBody(RESPONSE_BYTES_MAX), status) instanceof Map<?, ?> refusal
+                && refusal.get("message") instanceof String message) {
+            return new RequestException(
+                    status == 404 && message.equals("page not found")
+                            ? "the daemon does not support this request: it is not Skep, or an older version"
+                            : message);
+        }
+        return new RequestException("the daemon responded with status " + status);
     }
 
     private static Map<?, ?> document(byte[] body) throws RequestException {

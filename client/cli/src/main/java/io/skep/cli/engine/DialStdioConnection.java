@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 
 /** An API connection over the standard input and output of {@code docker system dial-stdio}. */
 final class DialStdioConnection implements EngineConnection {
+    private static final String DIAL_FAILURE = "failed to open the raw stream connection: ";
+
     private final Process docker;
 
     DialStdioConnection(Process docker) {
@@ -32,7 +34,12 @@ final class DialStdioConnection implements EngineConnection {
     @Override
     public String errorOutput() {
         try {
-            return new String(docker.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+            String output = new String(docker.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+            return output.startsWith(DIAL_FAILURE)
+                    ? "failed to connect to the daemon: " + output.substring(DIAL_FAILURE.length())
+                            + "; on its host, run \"systemctl status skepd\" and \"skep doctor\", or name another"
+                            + " manager with --context or --host"
+                    : output;
         } catch (IOException e) {
             return "";
         }

@@ -6,10 +6,13 @@ import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.deploy.StackPlan.DataStep;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
+import io.skep.compose.spec.StackModel.DataKind;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** Compares a stack's secrets and configs with those of the cluster. The manager compares the content. */
 final class DataPlanner {
@@ -23,30 +26,53 @@ final class DataPlanner {
         this.diagnostics = diagnostics;
     }
 
-    static String path(StackModel.Data data, String nameOrId) {
-        return "/" + data.kind().plural() + "/" + StackApi.encode(nameOrId);
+    static String path(DataKind kind, String nameOrId) {
+        return "/" + kind.plural() + "/" + StackApi.encode(nameOrId);
     }
 
-    /** Makes the file's content the current version, or with a dry run compares it. */
-    static JsonView rotate(StackApi api, StackModel.Data data, boolean dryRun, boolean updateServices)
-            throws IOException {
+    /** Makes a changed file's content the current version, or with a dry run compares it. Updates no service. */
+    static JsonView rotate(StackApi api, StackModel.Data data, boolean dryRun) throws IOException {
+        Map<String, Object> request = new HashMap<>(content(data));
+        request.put("UpdateServices", false);
+        request.put("DryRun", dryRun);
+        return api.post("/skep" + path(data.kind(), data.name()) + "/rotate", request);
+    }
+
+    static Map<String, Object> content(StackModel.Data data) {
         JsonView spec = new JsonView(data.spec());
-        return api.post(
-                "/skep" + path(data, data.name()) + "/rotate",
-                Map.of(
-                        "Data",
-                        spec.text("Data"),
-                        "Templating",
-                        Map.of("Name", spec.text("Templating", "Name")),
-                        "UpdateServices",
-                        updateServices,
-                        "DryRun",
-                        dryRun));
+        return Map.of(
+                "Data", spec.text("Data"),
+                "Templating", Map.of("Name", spec.text("Templating", "Name")),
+                "FromStack", true);
+    }
+
+    /** Makes an existing version the current one. Updates no service. */
+    static void restore(StackApi api, DataKind kind, String name, String id) throws IOException {
+        try {
+            api.post("/skep" + path(kind, name) + "/rotate", Map.of("RestoreID", id, "UpdateServices", false));
+        } catch (StackApi.RejectedException e) {
+            // An earlier release ignores the ID, and misses the content.
+            boolean old = String.valueOf(e.getMessage()).contains("data must be larger than 0");
+            throw new IOException(
+                    "failed to restore " + kind.word() + " " + name + ": "
+                            + (old ? "a manager is too old for that; upgrade Skep on all managers" : e.getMessage()),
+                    e);
+        }
+    }
+
+    /** Repeats the request for the current version, now for the services that still use another one. */
+    static void updateOtherServices(
+            StackApi api, DataKind kind, String name, Map<String, Object> version, Consumer<String> progress)
+            throws IOException {
+        for (JsonView service :
+                api.post("/skep" + path(kind, name) + "/rotate", version).list("Services")) {
+            progress.accept("Service " + service.text("Name") + " also uses " + name + ", and gets that version too");
+        }
     }
 
     DataStep plan(StackModel.Data data) throws IOException {
         String kind = data.kind().word();
-        JsonView current = api.find(path(data, data.name()));
+        JsonView current = api.find(path(data.kind(), data.name()));
         // The daemon also matches the prefix of an ID.
         if (!current.text("Spec", "Name").equals(data.name())) {
             if (data.external()) {
@@ -55,9 +81,17 @@ final class DataPlanner {
                         "the external " + kind + " " + data.name() + " does not exist; create it with: docker " + kind
                                 + " create " + data.name() + " FILE");
             }
-            return new DataStep(data, "", false, false, new StackChange(kind, data.name(), Action.CREATE));
+            return new DataStep(data, "", false, false, false, new StackChange(kind, data.name(), Action.CREATE));
         }
-        boolean rotate = !data.external() && differs(data);
+        JsonView comparison = data.external() ? new JsonView(null) : compare(data);
+        boolean rotate = comparison.flag("Changed");
+        if (comparison.flag("Kept")) {
+            diagnostics.note(
+                    data.origin(),
+                    kind + " " + data.name() + " was rotated, and keeps that value, because its source has not changed"
+                            + " since the last deploy; to replace the value, change the source or run: skep " + kind
+                            + " rotate " + data.name() + " FILE");
+        }
         boolean own = current.text("Spec", "Labels", StackModel.NAMESPACE).equals(stack);
         if (rotate && !own) {
             diagnostics.error(
@@ -79,15 +113,16 @@ final class DataPlanner {
                 current.text("ID"),
                 rotate,
                 relabel,
+                own && !rotate && comparison.flag("Rotated") && !comparison.flag("Kept"),
                 new StackChange(kind, data.name(), action, fields, List.of()));
     }
 
-    private boolean differs(StackModel.Data data) throws IOException {
+    private JsonView compare(StackModel.Data data) throws IOException {
         try {
-            return rotate(api, data, true, false).flag("Changed");
+            return rotate(api, data, true);
         } catch (StackApi.RejectedException e) {
             diagnostics.error(data.origin(), "failed to compare the content: " + e.getMessage());
-            return false;
+            return new JsonView(null);
         }
     }
 

@@ -24,9 +24,8 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
     /** Returns the services of a stack by name. */
     static Map<String, DeployedService> list(StackApi api, String stack) throws IOException {
         List<String> label = List.of(StackModel.NAMESPACE + "=" + stack);
-        List<JsonView> services =
-                api.get("/services" + StackApi.filters(Map.of("label", label))).list();
-        Map<String, List<JsonView>> tasks = api.get("/tasks" + StackApi.filters(Map.of("label", label))).list().stream()
+        List<JsonView> services = api.list("services", stack);
+        Map<String, List<JsonView>> tasks = api.list("tasks", stack).stream()
                 .sorted(Comparator.comparing((JsonView task) -> Instant.parse(task.text("CreatedAt")))
                         .thenComparing(task -> !hasEnded(task)))
                 .collect(Collectors.groupingBy(task -> task.text("ServiceID")));
@@ -43,6 +42,15 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
                     new DeployedService(service, tasks.getOrDefault(service.text("ID"), List.of()), upToDate));
         }
         return byName;
+    }
+
+    /** Returns the IDs of the tasks that run or have ended, whose state a later change has not caused. */
+    static Set<String> settledTasks(Map<String, DeployedService> services) {
+        return services.values().stream()
+                .flatMap(service -> service.tasks().stream())
+                .filter(task -> hasEnded(task) || state(task).equals("running"))
+                .map(task -> task.text("ID"))
+                .collect(Collectors.toSet());
     }
 
     static String state(JsonView task) {
@@ -72,6 +80,30 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
 
     boolean isScheduled() {
         return !spec().text("Labels", "io.skep.schedule").isBlank();
+    }
+
+    /** Returns why the service has no task, in a word. */
+    String idleState() {
+        boolean suspended =
+                mode(spec()).equals("ReplicatedJob") && spec().number("Mode", "ReplicatedJob", "TotalCompletions") == 0;
+        return !isScheduled() ? "no tasks" : suspended ? "suspended" : "scheduled";
+    }
+
+    boolean isRunningJob() {
+        return isJob() && newestTasks().stream().anyMatch(task -> state(task).equals("running"));
+    }
+
+    /** Whether a task serves, or has completed. */
+    boolean hasWorked() {
+        return isJob()
+                ? newestTasks().stream().anyMatch(task -> state(task).equals("complete"))
+                : tasks.stream().anyMatch(task -> state(task).equals("running"));
+    }
+
+    /** Whether its newest tasks have all completed. */
+    boolean hasCompleted() {
+        List<JsonView> newest = newestTasks();
+        return !newest.isEmpty() && newest.stream().allMatch(task -> state(task).equals("complete"));
     }
 
     String updateState() {

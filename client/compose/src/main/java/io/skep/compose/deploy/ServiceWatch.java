@@ -12,11 +12,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Judges one service of a deployment from successive observations. */
 final class ServiceWatch {
     private static final int FAILURES_MAX = 3;
     private static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
+    private static final Pattern WAITING = Pattern.compile(": waiting for (?:the dependencies of )?service ([\\w-]+)");
 
     enum Phase {
         STARTING,
@@ -34,6 +37,7 @@ final class ServiceWatch {
     private JsonView lastFailure = new JsonView(null);
     private Phase phase = Phase.STARTING;
     private String status = "";
+    private boolean lacksRestartPolicy;
 
     /** @param changed whether this deployment updated the service, so that a rollback means that it failed */
     ServiceWatch(boolean changed, Set<String> earlierTasks) {
@@ -55,9 +59,20 @@ final class ServiceWatch {
         return lastFailure;
     }
 
+    /** Returns the service that the tasks wait for, or the empty string. */
+    String awaitedService() {
+        Matcher waiting = WAITING.matcher(status);
+        return phase != Phase.FAILED && waiting.find() ? waiting.group(1) : "";
+    }
+
+    /** Whether the status names the fix, and the hints for a restarting service would mislead. */
+    boolean isSelfExplanatory() {
+        return lacksRestartPolicy;
+    }
+
     /** Tasks may have failed only because another service was not up yet. */
     void forgiveFailures() {
-        if (phase == Phase.FAILED && !failuresBySlot.isEmpty()) {
+        if (phase == Phase.FAILED && !failuresBySlot.isEmpty() && !lacksRestartPolicy) {
             phase = Phase.STARTING;
         }
         failuresBySlot.clear();
@@ -68,16 +83,32 @@ final class ServiceWatch {
     }
 
     void observe(DeployedService service, Instant now) {
+        String restart = service.spec().text(SpecEdits.TASK, "RestartPolicy", "Condition");
         for (JsonView task : service.tasks()) {
-            if (hasFailed(task) && !earlierTasks.contains(task.text("ID")) && failedTasks.add(task.text("ID"))) {
+            // A task that is told to stop ends as shut down, but one of an earlier spec may just have exited.
+            boolean exited = state(task).equals("complete")
+                    && !service.isJob()
+                    && !restart.matches("none|on-failure")
+                    && service.upToDate().contains(task.text("ID"));
+            if ((hasFailed(task) || exited)
+                    && !earlierTasks.contains(task.text("ID"))
+                    && failedTasks.add(task.text("ID"))) {
+                if (exited && restart.isEmpty()) {
+                    lacksRestartPolicy = true;
+                }
                 failuresBySlot.merge(service.slot(task), 1, Integer::sum);
                 lastFailure = task;
             }
         }
         String update = service.updateState();
         if (service.isScheduled()) {
-            set(Phase.READY, "scheduled");
-        } else if (update.equals("paused") || (changed && update.matches("rollback_(completed|paused)"))) {
+            set(Phase.READY, service.idleState());
+        } else if (lacksRestartPolicy) {
+            set(
+                    Phase.FAILED,
+                    "it exited with 0, and is restarted for ever because it has no restart policy; add restart: \"no\""
+                            + " if it should run once, or restart: always");
+        } else if (update.endsWith("paused") || (changed && update.equals("rollback_completed"))) {
             set(
                     Phase.FAILED,
                     update.equals("rollback_completed")
@@ -160,6 +191,9 @@ final class ServiceWatch {
     }
 
     private String failure() {
+        if (state(lastFailure).equals("complete")) {
+            return "; it exited with 0, and its restart policy restarts it";
+        }
         return lastFailure.value() == null ? "" : "; last error: " + lastFailure.text("Status", "Err");
     }
 

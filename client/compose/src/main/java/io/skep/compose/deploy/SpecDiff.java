@@ -1,8 +1,10 @@
 package io.skep.compose.deploy;
 
+import io.skep.common.CredentialMask;
 import io.skep.common.EnvironmentVariables;
 import io.skep.common.GoDuration;
 import io.skep.common.JsonView;
+import io.skep.common.SpecJsonMask;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
@@ -18,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Lists the fields in which two specs differ, with the names that {@code docker service inspect} shows. */
 final class SpecDiff {
     private static final Pattern DURATION = Pattern.compile(".*(Delay|Monitor|Window|Period|Interval|Timeout)");
-    private static final Pattern SENSITIVE = Pattern.compile("(?i)pass|pwd|secret|token|key|credential|://[^/@ ]*+@");
-    private static final int VALUE_LENGTH_MAX = 300;
+    private static final String LOG_OPTIONS = "TaskTemplate.LogDriver.Options.";
 
     private final List<Field> fields = new ArrayList<>();
 
@@ -66,7 +67,7 @@ final class SpecDiff {
             String old = before.get(name);
             String now = after.get(name);
             if (!Objects.equals(old, now)) {
-                boolean hidden = SENSITIVE.matcher(name + " " + old + " " + now).find();
+                boolean hidden = CredentialMask.looksSensitive(name + " " + old + " " + now);
                 add("Env." + name, hidden && old != null ? "(hidden)" : old, hidden && now != null ? "(hidden)" : now);
             }
         }
@@ -95,12 +96,13 @@ final class SpecDiff {
     }
 
     private static String text(String path, @Nullable Object value) {
-        String text = switch (value) {
+        return switch (value) {
             case null -> "";
+            case String string
+            when path.startsWith(LOG_OPTIONS) -> CredentialMask.logOption(path.substring(LOG_OPTIONS.length()), string);
             case String string -> string.isEmpty() ? "\"\"" : string;
             case Number nanos when DURATION.matcher(path).matches() -> GoDuration.format(nanos.longValue());
-            default -> StackApi.json(value);
+            default -> StackApi.json(Objects.requireNonNull(SpecJsonMask.masked(path, value)));
         };
-        return text.length() <= VALUE_LENGTH_MAX ? text : text.substring(0, VALUE_LENGTH_MAX) + "...";
     }
 }

@@ -11,11 +11,14 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.net.URLEncoder;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +29,7 @@ public final class StackApi implements AutoCloseable {
     private static final JsonStream JSON =
             JsonStream.builder().serializeEmpty(true).serializeNulls(true).build();
     private static final int RESPONSE_BYTES_MAX = 128 << 20;
+    private static final int UPDATE_ATTEMPTS_MAX = 10;
     private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(3);
 
     /** A connection may have been closed unnoticed during a longer pause, such as a build. */
@@ -67,11 +71,64 @@ public final class StackApi implements AutoCloseable {
         }
     }
 
+    boolean exists(String path) throws IOException {
+        try {
+            var _ = send("HEAD", path, null, "");
+            return true;
+        } catch (RejectedException e) {
+            if (e.status != 404) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Returns the services, tasks, networks, secrets or configs of a stack. */
+    List<JsonView> list(String kind, String stack) throws IOException {
+        return get("/" + kind + filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))))
+                .list();
+    }
+
+    TaskEvents followTasks(List<JsonView> services) throws IOException {
+        return new TaskEvents(
+                dialer, services.stream().map(service -> service.text("ID")).toList());
+    }
+
+    /** Removes an object, if it exists. */
+    void remove(String path) throws IOException {
+        try {
+            send("DELETE", path, null, "");
+        } catch (RejectedException e) {
+            if (e.status != 404) {
+                throw e;
+            }
+        }
+    }
+
+    JsonView update(String path, Map<String, ?> spec, String registryAuth) throws IOException {
+        return update(path, "", spec, registryAuth);
+    }
+
+    /** Retries, because the cluster changes an object's version itself, as when an earlier update progresses. */
+    JsonView update(String path, String query, Map<String, ?> spec, String registryAuth) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            long version = get(path).number("Version", "Index");
+            try {
+                return send("POST", path + "/update?version=" + version + query, spec, registryAuth);
+            } catch (RejectedException e) {
+                if (attempt == UPDATE_ATTEMPTS_MAX
+                        || !String.valueOf(e.getMessage()).contains("update out of sequence")) {
+                    throw e;
+                }
+            }
+        }
+    }
+
     JsonView post(String path, Object body) throws IOException {
         return send("POST", path, body, "");
     }
 
-    /** Sends a request, with the header {@code X-Registry-Auth} unless that is empty. */
+    /** Sends a request, with the header {@code X-Registry-Auth} unless that is empty. Bytes are sent as they are. */
     public JsonView send(String method, String path, @Nullable Object body, String registryAuth) throws IOException {
         byte[] response = exchange(method, path, body, registryAuth, REQUEST_TIMEOUT);
         return response.length == 0 ? new JsonView(null) : JsonView.read(response);
@@ -83,14 +140,23 @@ public final class StackApi implements AutoCloseable {
 
     private byte[] exchange(String method, String path, @Nullable Object body, String registryAuth, Duration timeout)
             throws IOException {
-        byte[] content = body == null ? new byte[0] : json(body).getBytes(UTF_8);
+        ByteBuffer content = switch (body) {
+            case null -> ByteBuffer.allocate(0);
+            case ByteBuffer bytes -> bytes;
+            case byte[] bytes -> ByteBuffer.wrap(bytes);
+            default -> ByteBuffer.wrap(json(body).getBytes(UTF_8));
+        };
         EngineConnection open = connect();
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(content));
         request.headers()
                 .set(HttpHeaderNames.HOST, "engine")
-                .set(HttpHeaderNames.CONTENT_TYPE, "application/json")
-                .set(HttpHeaderNames.CONTENT_LENGTH, content.length);
+                .set(
+                        HttpHeaderNames.CONTENT_TYPE,
+                        body instanceof byte[] || body instanceof ByteBuffer
+                                ? "application/octet-stream"
+                                : "application/json")
+                .set(HttpHeaderNames.CONTENT_LENGTH, content.remaining());
         if (!registryAuth.isEmpty()) {
             request.headers().set("X-Registry-Auth", registryAuth);
         }

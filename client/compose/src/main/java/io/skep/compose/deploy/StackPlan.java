@@ -18,17 +18,26 @@ public record StackPlan(
         List<NetworkStep> networks,
         List<DataStep> data,
         List<ServiceStep> services,
-        Set<String> earlierTasks) {
+        Set<String> earlierTasks,
+        FileUploads uploads) {
     record NetworkStep(StackModel.Network network, StackChange change) {}
 
-    /** @param id of the current version; empty for a new object */
-    record DataStep(StackModel.Data data, String id, boolean rotate, boolean relabel, StackChange change) {}
+    /**
+     * @param id of the current version; empty for a new object
+     * @param adopt whether the file has the content of a rotation by now, which the managers have to note
+     */
+    record DataStep(
+            StackModel.Data data, String id, boolean rotate, boolean relabel, boolean adopt, StackChange change) {}
 
     /**
      * @param id empty for a new service
      * @param spec complete but for the IDs of secrets and configs
      */
-    record ServiceStep(String id, Map<String, Object> spec, String registryAuth, StackChange change) {}
+    record ServiceStep(String id, Map<String, Object> spec, String registryAuth, StackChange change) {
+        String name() {
+            return change.name();
+        }
+    }
 
     public List<StackChange> changes() {
         List<StackChange> changes = new ArrayList<>(removals);

@@ -4,6 +4,7 @@ import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.deploy.StackPlan.DataStep;
@@ -11,6 +12,7 @@ import io.skep.compose.deploy.StackPlan.NetworkStep;
 import io.skep.compose.deploy.StackPlan.ServiceStep;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import java.io.IOException;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Plans a deployment without changing the cluster. A manager runs the steps as a dry run, so the plan is checked by the
@@ -38,6 +41,7 @@ public final class StackPlanner {
     private final DeployOptions options;
     private final Diagnostics diagnostics;
     private final ImageResolver images;
+    private final FileShipper files;
 
     private record Candidate(
             StackModel.Service service, JsonView deployed, Map<String, Object> spec, String registryAuth) {}
@@ -48,6 +52,26 @@ public final class StackPlanner {
         this.options = options;
         this.diagnostics = diagnostics;
         this.images = new ImageResolver(api, options, diagnostics);
+        this.files = new FileShipper(api, stack, options.shipping(), diagnostics);
+    }
+
+    /** Returns what the conversion of a stack's files has to know about the cluster. */
+    public static DeployedStack deployed(StackApi api, String stack) throws IOException {
+        Map<String, JsonView> specs = new HashMap<>();
+        for (JsonView service : api.get(
+                        "/services" + StackApi.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))))
+                .list()) {
+            specs.put(service.text("Spec", "Name"), service.at("Spec"));
+        }
+        try {
+            return new DeployedStack(specs, api.get("/skep/features").number("Level") >= DeployedStack.LEVEL);
+        } catch (StackApi.RejectedException e) {
+            // Earlier releases lack the endpoint, and deny unknown ones to operators.
+            if (e.status != 501 && e.status != 403) {
+                throw e;
+            }
+            return new DeployedStack(specs, false);
+        }
     }
 
     /** Plans as if each build gave the image that is deployed now. */
@@ -67,6 +91,7 @@ public final class StackPlanner {
 
     private StackPlan plan(Map<String, ServiceImage> built, boolean beforeBuilds) throws IOException {
         Map<String, DeployedService> deployed = DeployedService.list(api, stack.name());
+        files.read(deployed.values());
         List<StackChange> removals = removals(deployed.keySet());
         List<NetworkStep> networks = NetworkPlanner.plan(api, stack, diagnostics);
         DataPlanner dataPlanner = new DataPlanner(api, stack.name(), diagnostics);
@@ -97,7 +122,8 @@ public final class StackPlanner {
                         || DeployedService.state(task).equals("running"))
                 .map(task -> task.text("ID"))
                 .collect(Collectors.toSet());
-        return new StackPlan(stack.name(), removals, networks, List.copyOf(data.values()), services, earlierTasks);
+        return new StackPlan(
+                stack.name(), removals, networks, List.copyOf(data.values()), services, earlierTasks, files.uploads());
     }
 
     private List<StackChange> removals(Set<String> deployed) {
@@ -147,7 +173,7 @@ public final class StackPlanner {
                             + DeployedService.mode(wanted) + "; remove it first: docker service rm " + service.name());
         }
         String named = service.image().isEmpty() ? image.reference().split("@", 2)[0] : service.image();
-        Map<String, Object> spec = SpecEdits.with(service.spec(), named, "Labels", StackModel.IMAGE);
+        Map<String, Object> spec = SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackModel.IMAGE);
         spec = SpecEdits.with(spec, image.reference(), TASK, CONTAINER, "Image");
         spec = SpecEdits.with(spec, current.number(TASK, "ForceUpdate"), TASK, "ForceUpdate");
         if (wanted.list(TASK, "Placement", "Platforms").isEmpty()) {
@@ -217,20 +243,38 @@ public final class StackPlanner {
         return Objects.requireNonNull(data.get(kind.word() + " " + name), name);
     }
 
-    private static ServiceStep creation(Candidate candidate) {
-        List<Field> fields =
-                List.of(new Field("Image", "", new JsonView(candidate.spec()).text(TASK, CONTAINER, "Image")));
+    private ServiceStep creation(Candidate candidate) throws IOException {
+        List<Field> fields = new ArrayList<>();
+        fields.add(new Field("Image", "", new JsonView(candidate.spec()).text(TASK, CONTAINER, "Image")));
+        fields.addAll(files.changes(candidate.service().spec(), NOTHING));
         StackChange change = new StackChange("service", candidate.service().name(), Action.CREATE, fields, List.of());
         return new ServiceStep("", candidate.spec(), candidate.registryAuth(), change);
     }
 
-    private static ServiceStep update(
-            Candidate candidate, DeployedService current, JsonView result, Map<String, DataStep> data) {
+    private static boolean isPassiveLabel(Field field) {
+        return Stream.concat(Stream.of(StackModel.ALIASES), MountLabels.ALL.stream())
+                .anyMatch(label -> field.path().equals("Labels." + label));
+    }
+
+    private ServiceStep update(
+            Candidate candidate, DeployedService current, JsonView result, Map<String, DataStep> data)
+            throws IOException {
         Map<String, Object> spec = candidate.spec();
-        List<Field> fields =
-                new ArrayList<>(SpecDiff.between(result.at("Service", "PreviousSpec"), result.at("Service", "Spec")));
+        JsonView before = result.at("Service", "PreviousSpec");
+        JsonView after = result.at("Service", "Spec");
+        // The names of changed files say more than the digests of their mounts.
+        List<Field> changedFiles = files.changes(candidate.service().spec(), current.spec());
+        List<Field> fields = new ArrayList<>(
+                changedFiles.isEmpty()
+                        ? SpecDiff.between(before, after)
+                        : SpecDiff.between(FileShipper.withoutDigests(before), FileShipper.withoutDigests(after)));
+        fields.addAll(changedFiles);
         if (fields.isEmpty() && result.flag("Changed")) {
             fields.add(new Field(candidate.registryAuth().isEmpty() ? "Labels" : "RegistryAuth", "", "new value"));
+        }
+        // Any update runs a job again. These labels can wait for its next run.
+        if (current.isJob() && !current.isScheduled() && fields.stream().allMatch(StackPlanner::isPassiveLabel)) {
+            fields.clear();
         }
         boolean replacesAll = false;
         for (DataKind kind : DataKind.values()) {
@@ -255,6 +299,13 @@ public final class StackPlanner {
                 : result.list(replacesAll ? "Tasks" : "ReplacedTasks").stream()
                         .map(JsonView::text)
                         .toList();
+        for (JsonView target : result.list("DiscardedVolumes")) {
+            diagnostics.note(
+                    candidate.service().origin(),
+                    "the update discards the data in " + target.text()
+                            + ", a volume that only the image declares; list that path in"
+                            + " the label io.skep.backup.mounts to keep it, or in io.skep.backup.disposable");
+        }
         Action action = fields.isEmpty() ? Action.UNCHANGED : Action.UPDATE;
         if (action == Action.UPDATE
                 && current.isJob()

@@ -11,12 +11,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Waits until the services of a deployment run and its jobs have completed, or until that cannot happen any more. */
 public final class StackWaiter {
@@ -31,52 +33,97 @@ public final class StackWaiter {
     /**
      * A service that did not come up.
      *
+     * @param blocked whether it only waits for another service that did not come up
+     * @param timedOut whether it might still come up
+     * @param keepsFailedUpdate whether its file asks for the failure action pause or continue
      * @param why the response of {@code GET /skep/why}; empty if it is not available
      * @param task the ID of the task that failed last, or empty
      * @param log the last lines of that task
      */
-    public record Failure(String service, String status, JsonView why, String task, List<String> log) {}
+    public record Failure(
+            String service,
+            String status,
+            boolean blocked,
+            boolean timedOut,
+            boolean keepsFailedUpdate,
+            JsonView why,
+            String task,
+            List<String> log) {
+        public static String names(List<Failure> failures) {
+            return failures.stream().map(Failure::service).collect(Collectors.joining(", "));
+        }
+    }
 
     private final StackApi api;
+    private final String stack;
     private final InstantSource clock;
+    private final Instant deadline;
     private final Consumer<String> progress;
     private final Map<String, ServiceWatch> watches = new LinkedHashMap<>();
     private final Set<String> cameUp = new HashSet<>();
+    private final Set<String> keepingFailedUpdates = new HashSet<>();
 
-    /** Reports a line of progress whenever the status of a service changes. */
-    public StackWaiter(StackApi api, InstantSource clock, Consumer<String> progress) {
+    /**
+     * Reports a line of progress whenever the status of a service changes.
+     *
+     * @param timeout for all waits together, from now on
+     */
+    public StackWaiter(StackApi api, String stack, InstantSource clock, Duration timeout, Consumer<String> progress) {
         this.api = api;
+        this.stack = stack;
         this.clock = clock;
+        this.deadline = clock.instant().plus(timeout);
         this.progress = progress;
     }
 
-    /** Returns the services that did not come up. */
-    public List<Failure> await(StackPlan plan, Duration timeout) throws IOException, InterruptedException {
-        for (StackPlan.ServiceStep step : plan.services()) {
-            boolean changed = step.change().action() != StackChange.Action.UNCHANGED;
-            watches.put(step.change().name(), new ServiceWatch(changed, plan.earlierTasks()));
+    /** Follows a service that has just been submitted. */
+    void watch(StackPlan.ServiceStep step, Set<String> earlierTasks) {
+        watches.put(
+                step.name(), new ServiceWatch(step.change().action() != StackChange.Action.UNCHANGED, earlierTasks));
+        // The API shows the default, pause, for a service whose file has no failure action.
+        if (new JsonView(step.spec()).text("UpdateConfig", "FailureAction").matches("pause|continue")) {
+            keepingFailedUpdates.add(step.name());
         }
-        Instant start = clock.instant();
-        Instant reached = start;
-        Instant active = start;
+    }
+
+    /** Returns the restored services that did not come up. */
+    public List<Failure> await(StackRollback.Result rollback) throws IOException, InterruptedException {
+        watches.putAll(rollback.watches());
+        return awaitAll();
+    }
+
+    List<Failure> awaitAll() throws IOException, InterruptedException {
+        return await(watches.keySet());
+    }
+
+    /** Returns nothing once the named services are up, or else all watched services that are not. */
+    List<Failure> await(Collection<String> names) throws IOException, InterruptedException {
+        Instant reached = clock.instant();
+        Instant active = reached;
         while (true) {
             try {
-                observe(DeployedService.list(api, plan.name()));
+                observe(DeployedService.list(api, stack));
                 reached = clock.instant();
             } catch (IOException e) {
                 // The manager may be restarting, or electing a leader.
                 if (clock.instant().isAfter(reached.plus(UNREACHABLE_MAX))) {
-                    throw new IOException("failed to follow the deployment, which continues: " + e.getMessage(), e);
+                    throw new IOException(
+                            "failed to follow the deployment: " + e.getMessage()
+                                    + "; the submitted changes continue, and deploying again completes the stack",
+                            e);
                 }
+            }
+            if (names.stream().map(watches::get).allMatch(watch -> watch != null && watch.phase() == Phase.READY)) {
+                return List.of();
             }
             Instant now = clock.instant();
             if (any(Phase.STARTING)) {
                 active = now;
-            } else if (any(Phase.FAILED) || !any(Phase.BLOCKED) || now.isAfter(active.plus(BLOCKED_MAX))) {
-                return failures("");
+            } else if (any(Phase.FAILED) || now.isAfter(active.plus(BLOCKED_MAX))) {
+                return failures(false);
             }
-            if (now.isAfter(start.plus(timeout))) {
-                return failures("timed out: ");
+            if (now.isAfter(deadline)) {
+                return failures(true);
             }
             Thread.sleep(POLL_INTERVAL);
         }
@@ -109,20 +156,30 @@ public final class StackWaiter {
         return watches.values().stream().anyMatch(watch -> watch.phase() == phase);
     }
 
-    private List<Failure> failures(String prefix) {
+    private List<Failure> failures(boolean late) {
         List<Failure> failures = new ArrayList<>();
-        watches.forEach((name, watch) -> {
-            if (watch.phase() != Phase.READY) {
-                boolean explain = failures.size() < EXPLAINED_MAX;
-                JsonView task = watch.lastFailure();
-                failures.add(new Failure(
-                        name,
-                        (watch.phase() == Phase.FAILED ? "" : prefix) + watch.status(),
-                        explain ? why(name) : new JsonView(null),
-                        task.text("ID"),
-                        explain && DeployedService.state(task).equals("failed") ? log(task) : List.of()));
+        int explained = 0;
+        for (Map.Entry<String, ServiceWatch> entry : watches.entrySet()) {
+            String name = entry.getKey();
+            ServiceWatch watch = entry.getValue();
+            if (watch.phase() == Phase.READY) {
+                continue;
             }
-        });
+            ServiceWatch awaited = watches.get(watch.awaitedService());
+            boolean blocked = awaited != null && awaited.phase() != Phase.READY;
+            boolean explain = !blocked && explained++ < EXPLAINED_MAX;
+            boolean timedOut = late && watch.phase() != Phase.FAILED;
+            JsonView task = watch.lastFailure();
+            failures.add(new Failure(
+                    name,
+                    (timedOut ? "timed out: " : "") + watch.status(),
+                    blocked,
+                    timedOut,
+                    keepingFailedUpdates.contains(name),
+                    explain && !watch.isSelfExplanatory() ? why(name) : new JsonView(null),
+                    task.text("ID"),
+                    explain && DeployedService.state(task).matches("failed|complete") ? log(task) : List.of()));
+        }
         return failures;
     }
 

@@ -31,6 +31,10 @@ final class ComposeFileReader {
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]+");
     private static final Set<String> SHELL_OPERATORS = Set.of("&&", "||", "|", ";", "&", ">", ">>", "<");
 
+    private static final Map<String, String> LOST_PROTECTIONS = Map.of(
+            "host_ip", "; the port is open on all addresses of all nodes",
+            "network_mode", "; the service has its own route to the network");
+
     private final String directory;
     private final Map<String, String> variables;
     private final Set<String> ignoredKeys;
@@ -51,16 +55,19 @@ final class ComposeFileReader {
         this.budget = budget;
     }
 
-    static Mapping parse(ComposeSource source) throws YamlException {
-        YamlValue document = YamlReader.parse(source.name(), source.content(), Set.of(RESET, OVERRIDE));
-        if (document.isNull()) {
-            throw document.position().error("the file is empty");
+    /** Returns a file's documents. Each one overrides those before it, like a file of its own. */
+    static List<Mapping> parse(ComposeSource source) throws YamlException {
+        List<Mapping> documents = new ArrayList<>();
+        for (YamlValue document : YamlReader.parseAll(source.name(), source.content(), Set.of(RESET, OVERRIDE))) {
+            documents.add(document.asMapping("a Compose file"));
         }
-        return document.asMapping("a Compose file");
+        if (documents.isEmpty()) {
+            throw new YamlPosition(source.name(), 1).error("the file is empty");
+        }
+        return documents;
     }
 
-    ComposeNode read(ComposeSource source) throws YamlException {
-        Mapping document = parse(source);
+    ComposeNode read(Mapping document) throws YamlException {
         return node(ComposeKey.ROOT, "", document.position(), document);
     }
 
@@ -81,7 +88,7 @@ final class ComposeFileReader {
                         key,
                         path,
                         value instanceof Scalar && !value.isNull()
-                                ? ShortSyntax.expand(key, scalar(path, value)).getFirst()
+                                ? expand(key, path, value).getFirst()
                                 : value,
                         !(value instanceof Scalar));
             case LIST -> list(key, path, value);
@@ -101,6 +108,11 @@ final class ComposeFileReader {
         };
     }
 
+    private List<YamlValue> expand(ComposeKey key, String path, YamlValue value) throws YamlException {
+        return ShortSyntax.expand(
+                key, scalar(path, value), note -> diagnostics.add(Severity.NOTE, value.position(), path, note));
+    }
+
     /** @param interpolate false for the result of the short syntax, whose variables are replaced already */
     private Map<String, ComposeNode> object(ComposeKey key, String path, YamlValue value, boolean interpolate)
             throws YamlException {
@@ -113,7 +125,11 @@ final class ComposeFileReader {
             if (name.startsWith("x-")) {
                 budget.spend(member.position(), 0);
             } else if (ignoredKeys.stream().anyMatch(ignored -> at.equals(ignored) || at.endsWith("." + ignored))) {
-                diagnostics.add(Severity.NOTE, member.position(), at, "ignored, as requested");
+                diagnostics.add(
+                        Severity.NOTE,
+                        member.position(),
+                        at,
+                        "ignored, as requested" + LOST_PROTECTIONS.getOrDefault(name, ""));
             } else if (child == null) {
                 reportUnknown(key, at, name, member.position());
             } else if (name.equals("external") && member.value() instanceof Mapping legacy) {
@@ -191,7 +207,7 @@ final class ComposeFileReader {
         for (YamlValue item : items(value)) {
             try {
                 boolean isShort = item instanceof Scalar;
-                for (YamlValue each : isShort ? ShortSyntax.expand(key, scalar(path, item)) : List.of(item)) {
+                for (YamlValue each : isShort ? expand(key, path, item) : List.of(item)) {
                     budget.spend(item.position(), 0);
                     items.add(new ComposeNode(key, path, item.position(), object(key, path, each, !isShort)));
                 }

@@ -4,6 +4,7 @@ import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
 import io.skep.yaml.YamlValue;
+import io.skep.yaml.YamlValue.Mapping;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,15 +82,15 @@ public final class ComposeLoader {
                 inactive.put(entry.getKey(), service);
             }
         }
-        active.replaceAll((_, service) -> withoutOptional(service, active.keySet()));
+        active.replaceAll((_, service) -> withConditions(withoutOptional(service, active.keySet())));
         root = root.with("services", root.get("services").withValue(active));
         return new ComposeProject(name, withoutUnused(root, active, inactive), inactive.keySet(), variables, files);
     }
 
     private String name(Map<String, String> variables) throws YamlException {
         String name = input.name().isEmpty() ? variables.getOrDefault(PROJECT_NAME, "") : input.name();
-        for (ComposeSource source : input.sources().reversed()) {
-            YamlValue given = name.isEmpty() ? ComposeFileReader.parse(source).get("name") : null;
+        for (Mapping document : name.isEmpty() ? documents(input.sources()).reversed() : List.<Mapping>of()) {
+            YamlValue given = name.isEmpty() ? document.get("name") : null;
             if (given != null) {
                 try {
                     name = Interpolation.expand(given.asText("name"), variables::get, _ -> {});
@@ -104,6 +105,14 @@ public final class ComposeLoader {
                         .toLowerCase(Locale.ROOT)
                         .replaceAll(".*[/\\\\]|[^a-z0-9_-]", "")
                         .replaceAll("^[_-]+", "");
+    }
+
+    private static List<Mapping> documents(List<ComposeSource> sources) throws YamlException {
+        List<Mapping> documents = new ArrayList<>();
+        for (ComposeSource source : sources) {
+            documents.addAll(ComposeFileReader.parse(source));
+        }
+        return documents;
     }
 
     private List<ComposeSource> dotEnv(ComposeNode origin, String directory) throws YamlException {
@@ -148,8 +157,8 @@ public final class ComposeLoader {
             throws YamlException {
         ComposeNode merged = new ComposeNode(
                 ComposeKey.ROOT, "", new YamlPosition(sources.getFirst().name(), 1), null);
-        for (ComposeSource source : sources) {
-            ComposeNode file = reader(directory, variables).read(source);
+        for (Mapping document : documents(sources)) {
+            ComposeNode file = reader(directory, variables).read(document);
             for (ComposeNode include : file.get("include").items()) {
                 merged = ComposeMerge.merge(merged, included(include, variables));
             }
@@ -214,8 +223,8 @@ public final class ComposeLoader {
         String path = reference.get("file").text();
         if (!path.isEmpty()) {
             if (!cache.containsKey(path)) {
-                for (ComposeSource source : sources(reference.get("file"), List.of(path))) {
-                    cache.put(path, reader(files.directoryOf(path), variables).read(source));
+                for (Mapping document : documents(sources(reference.get("file"), List.of(path)))) {
+                    cache.merge(path, reader(files.directoryOf(path), variables).read(document), ComposeMerge::merge);
                 }
             }
             baseFile = cache.get(path);
@@ -308,6 +317,16 @@ public final class ComposeLoader {
             }
         });
         return all.isPresent() ? service.with("depends_on", all.withValue(kept)) : service;
+    }
+
+    /** Compose requires the condition in the long syntax, which is what {@code skep stack config} prints. */
+    private static ComposeNode withConditions(ComposeNode service) {
+        ComposeNode all = service.get("depends_on");
+        Map<String, ComposeNode> dependencies = all.members();
+        dependencies.replaceAll((_, each) -> each.get("condition").isPresent()
+                ? each
+                : each.with("condition", each.get("condition").withValue("service_started")));
+        return all.isPresent() ? service.with("depends_on", all.withValue(dependencies)) : service;
     }
 
     /** Like Docker, this keeps the secrets and configs that no service at all uses. */

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class DotEnv {
     private static final Pattern NAME =
             Pattern.compile("(?:export[ \\t]++)?([\\p{L}\\p{N}_.\\[\\]-]++)[ \\t]*+(?:([=:])[ \\t]*+|(?=\\n))");
+    private static final Pattern OCTAL = Pattern.compile("[0-3][0-7]{2}");
     private static final String ESCAPES = "abfnrtv\\";
     private static final String ESCAPED = "\u0007\b\f\n\r\t\u000b\\";
 
@@ -90,9 +91,24 @@ final class DotEnv {
             if (c == quote) {
                 return quote == '"' ? expand(start, value.toString()) : value.toString();
             }
-            value.append(c == '\\' ? escaped(quote, next()) : String.valueOf(c));
+            if (c == '\\' && quote == '"' && text.charAt(at) == '0') {
+                value.append(octal());
+            } else {
+                value.append(c == '\\' ? escaped(quote, next()) : String.valueOf(c));
+            }
         }
         throw start.error("the value has no closing quote");
+    }
+
+    /** Reads the rest of {@code \0NNN}. Like Compose, this drops the zero of any other sequence that starts so. */
+    private String octal() {
+        at++;
+        Matcher digits = OCTAL.matcher(text).region(at, text.length());
+        if (!digits.lookingAt()) {
+            return "\\";
+        }
+        at = digits.end();
+        return Character.toString(Integer.parseInt(digits.group(), 8));
     }
 
     private static String escaped(char quote, char c) {

@@ -8,7 +8,9 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The files of this computer. */
@@ -50,6 +52,33 @@ public final class LocalProjectFiles implements ProjectFiles {
         } catch (IOException | UnsupportedOperationException e) {
             return false;
         }
+    }
+
+    @Override
+    public long size(String path) {
+        try {
+            return Files.size(directory.resolve(path));
+        } catch (IOException | InvalidPathException e) {
+            return 0;
+        }
+    }
+
+    /** Windows has no modes. As with Docker Desktop, every file can then be executed. */
+    @Override
+    public int mode(String path) {
+        try {
+            return mode(Files.getPosixFilePermissions(directory.resolve(path)));
+        } catch (IOException | InvalidPathException | UnsupportedOperationException e) {
+            return 0755;
+        }
+    }
+
+    public static int mode(Set<PosixFilePermission> permissions) {
+        int mode = 0;
+        for (char letter : PosixFilePermissions.toString(permissions).toCharArray()) {
+            mode = (mode << 1) | (letter == '-' ? 0 : 1);
+        }
+        return mode;
     }
 
     @Override

@@ -25,6 +25,16 @@ public final class MemoryProjectFiles implements ProjectFiles {
     }
 
     @Override
+    public long size(String path) {
+        return files.getOrDefault(absolute(path), new byte[0]).length;
+    }
+
+    @Override
+    public int mode(String path) {
+        return 0644;
+    }
+
+    @Override
     public byte[] read(String path) throws IOException {
         byte[] content = files.get(absolute(path));
         if (content == null) {

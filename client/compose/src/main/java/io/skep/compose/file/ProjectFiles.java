@@ -20,6 +20,12 @@ public interface ProjectFiles {
 
     Kind kind(String path);
 
+    /** Returns a file's size, or 0 if there is none. */
+    long size(String path);
+
+    /** Returns a file's permission bits. */
+    int mode(String path);
+
     /**
      * Reads at most one byte more than {@link ComposeSource#BYTES_MAX}.
      *

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -34,7 +35,7 @@ final class ShortSyntax {
      *
      * @throws IllegalArgumentException with the expected form
      */
-    static List<YamlValue> expand(ComposeKey key, Scalar scalar) {
+    static List<YamlValue> expand(ComposeKey key, Scalar scalar, Consumer<String> notes) {
         String text = scalar.text();
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException("the value exceeds the limit of " + LENGTH_MAX + " characters");
@@ -47,7 +48,7 @@ final class ShortSyntax {
             case "ulimits.*", "build.ulimits.*" -> List.of(Map.of("soft", text, "hard", text));
             case "gpus" -> List.of(Map.of("count", text));
             case "devices" -> List.of(device(text));
-            case "volumes" -> List.of(mount(text));
+            case "volumes" -> List.of(mount(text, notes));
             case "ports" -> ports(text);
             default -> throw new IllegalArgumentException("expected a mapping of KEY: VALUE, not a single value");
         };
@@ -96,7 +97,7 @@ final class ShortSyntax {
         return device;
     }
 
-    private static Map<String, ?> mount(String text) {
+    private static Map<String, ?> mount(String text, Consumer<String> notes) {
         Matcher parts = MOUNT.matcher(text);
         if (!parts.matches()) {
             throw invalid(text, "[SOURCE:]TARGET[:OPTIONS]");
@@ -121,8 +122,14 @@ final class ShortSyntax {
                     bindOptions.put("propagation", option);
                 // Only Docker Desktop ever read these.
                 case "consistent", "cached", "delegated" -> {}
-                default ->
-                    throw invalid(text, "an absolute target, and options such as ro, nocopy or rshared, not " + option);
+                default -> {
+                    if (source.isEmpty()) {
+                        throw invalid(
+                                text, "an absolute target, and options such as ro, nocopy or rshared, not " + option);
+                    }
+                    notes.accept("the unknown option " + option + " has no effect, as in Compose; expected options such"
+                            + " as ro, nocopy or rshared, separated by commas");
+                }
             }
         }
         if (!bindOptions.isEmpty()) {

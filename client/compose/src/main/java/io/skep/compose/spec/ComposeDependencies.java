@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The dependencies between a project's services, from {@code depends_on} and {@code links}. */
+/** The dependencies between a project's services, from {@code depends_on}, {@code links} and {@code network_mode}. */
 final class ComposeDependencies {
     private static final String COMPLETED = "service_completed_successfully";
 
@@ -32,6 +32,10 @@ final class ComposeDependencies {
             service.get("links")
                     .items()
                     .forEach(link -> needed.putIfAbsent(link.text().split(":", 2)[0], link));
+            String provider = ServiceNetworkMode.provider(services, service);
+            if (provider != null) {
+                needed.putIfAbsent(provider, service.get("network_mode"));
+            }
             needed.forEach((name, edge) -> {
                 if (!services.containsKey(name)) {
                     scope.diagnostics()

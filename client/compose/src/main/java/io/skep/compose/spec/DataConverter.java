@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Converts the references of services to secrets and configs, and collects those objects with their content. */
 final class DataConverter {
     private static final int SECRET_BYTES_MAX = 511_999;
-    private static final int CONFIG_BYTES_MAX = 1_023_999;
+    static final int CONFIG_BYTES_MAX = 1_023_999;
     private static final int TOTAL_BYTES_MAX = 64 << 20;
     private static final long READABLE = 0444;
     private static final long EXECUTABLE = 0555;
@@ -91,13 +91,26 @@ final class DataConverter {
         return scope.name(kind.plural(), reference.text());
     }
 
-    /** Adds a config for a bind-mounted file, and returns the reference to it. */
-    Map<String, Object> useFile(String name, ComposeNode source, String target) {
+    /**
+     * Adds a config for a bind-mounted file, and returns the reference to it.
+     *
+     * @param keepMode whether the file has its own mode, unless it is deployed with the read-only one
+     */
+    Map<String, Object> useFile(String name, ComposeNode source, String target, boolean keepMode) {
         if (!objects.containsKey(DataKind.CONFIG + " " + name)) {
             put(DataKind.CONFIG, name, source, read(source, CONFIG_BYTES_MAX));
         }
-        boolean executable = scope.project().files().kind(source.text()) == ProjectFiles.Kind.EXECUTABLE;
-        return reference(DataKind.CONFIG, name, target, "", "", executable ? EXECUTABLE : READABLE);
+        ProjectFiles files = scope.project().files();
+        long readOnly = files.kind(source.text()) == ProjectFiles.Kind.EXECUTABLE ? EXECUTABLE : READABLE;
+        long own = files.mode(source.text());
+        // A config belongs to root, so the task's user could not read a private one.
+        boolean exact = keepMode
+                && (own & 0004) != 0
+                && scope.deployed()
+                        .configs()
+                        .noneMatch(config ->
+                                config.text("ConfigName").equals(name) && config.number("File", "Mode") == readOnly);
+        return reference(DataKind.CONFIG, name, target, "", "", exact ? own : readOnly);
     }
 
     private static Map<String, Object> reference(

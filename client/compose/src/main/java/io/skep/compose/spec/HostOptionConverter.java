@@ -33,6 +33,7 @@ final class HostOptionConverter {
                 scope.diagnostics().unsupported(request, "only GPUs and CDI devices can be reserved");
             }
         }
+        runtime(service);
         label("devices", String.join(",", devices));
         label("privileged", service.get("privileged").flag() ? "true" : "");
         label(
@@ -93,6 +94,32 @@ final class HostOptionConverter {
             label("gpus", count.text());
         } else {
             scope.diagnostics().error(count, "invalid value \"" + count.text() + "\": expected all or a number");
+        }
+    }
+
+    /** NVIDIA's runtime takes its GPUs from a variable, which its images set to all. */
+    private void runtime(ComposeNode service) {
+        ComposeNode runtime = service.get("runtime");
+        if (runtime.text().matches("runc|crun|io\\.containerd\\.runc\\.v2")) {
+            scope.diagnostics().note(runtime, "has no effect: tasks use the default runtime of their node");
+        } else if (runtime.text().equals("nvidia")) {
+            if (labels.containsKey("io.skep.gpus") || devices.stream().anyMatch(name -> name.contains("/gpu="))) {
+                return;
+            }
+            ComposeNode visible = service.get("environment").get("NVIDIA_VISIBLE_DEVICES");
+            if (!visible.isPresent() || visible.text().equals("all")) {
+                label("gpus", "all");
+            } else if (!visible.text().matches("|void|none")) {
+                for (String id : visible.text().split("\\s*,\\s*", -1)) {
+                    devices.add(id.contains("=") ? id : "nvidia.com/gpu=" + id);
+                }
+            }
+        } else if (runtime.isSet()) {
+            scope.diagnostics()
+                    .unsupported(
+                            runtime,
+                            "tasks use the default runtime of their node; ignoring the key removes any sandbox that "
+                                    + runtime.text() + " provides");
         }
     }
 

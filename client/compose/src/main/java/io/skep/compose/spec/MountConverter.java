@@ -1,36 +1,39 @@
 package io.skep.compose.spec;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.skep.compose.spec.RelativeSources.isRelative;
 
 import io.skep.common.ByteSizes;
-import io.skep.common.Digests;
+import io.skep.common.MountLabels;
+import io.skep.common.ShellWords;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.file.ProjectPaths;
+import io.skep.compose.spec.ShippedMounts.Form;
 import java.util.ArrayList;
-import java.util.HexFormat;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Converts the {@code volumes} and {@code tmpfs} of services. */
 final class MountConverter {
-    private static final Pattern SYSTEM_PATH = Pattern.compile("/($|(etc|dev|proc|sys|run|var/run|lib|var/log)(/|$))");
-    private static final int NAME_LENGTH_MAX = 64;
-
     /** @param configs the references for the files that became configs */
     record Mounts(List<Map<String, Object>> mounts, List<Map<String, Object>> configs) {}
 
     private final StackScope scope;
     private final RelativeBinds binds;
     private final DataConverter data;
+    private final ShippedMounts shipped;
     private final NavigableSet<String> relativeDirectories = new TreeSet<>();
+    private final Map<String, Boolean> creatable = new HashMap<>();
 
-    MountConverter(StackScope scope, RelativeBinds binds, DataConverter data) {
+    MountConverter(StackScope scope, BindOptions options, DataConverter data) {
         this.scope = scope;
-        this.binds = binds;
+        this.binds = options.mode();
+        this.shipped = new ShippedMounts(scope, options.overwrite());
         this.data = data;
         for (ComposeNode service : scope.project().services().values()) {
             for (ComposeNode mount : service.get("volumes").items()) {
@@ -45,18 +48,27 @@ final class MountConverter {
         }
     }
 
-    Mounts convert(ComposeNode service) {
+    List<Shipment> shipments() {
+        return shipped.shipments();
+    }
+
+    /** Returns the host paths that all mounts converted so far allow to be created. */
+    Set<String> creatablePaths() {
+        return creatable.keySet().stream().filter(creatable::get).collect(Collectors.toSet());
+    }
+
+    Mounts convert(String key, ComposeNode service) {
         Mounts result = new Mounts(new ArrayList<>(), new ArrayList<>());
         for (ComposeNode mount : service.get("volumes").items()) {
             if (scope.require(mount.get("type")) && scope.require(mount.get("target"))) {
-                add(mount, result);
+                add(key, mount, result);
             }
         }
         service.get("tmpfs").items().forEach(tmpfs -> result.mounts().add(tmpfs(tmpfs)));
         return result;
     }
 
-    private void add(ComposeNode mount, Mounts result) {
+    private void add(String key, ComposeNode mount, Mounts result) {
         String type = mount.get("type").text();
         for (String options : List.of("bind", "volume", "tmpfs")) {
             if (!options.equals(type) && mount.get(options).isSet()) {
@@ -85,18 +97,10 @@ final class MountConverter {
                                 .number("Mode", mount.get("tmpfs").get("mode")));
             case "npipe" -> scope.require(mount.get("source"));
             case "bind" -> {
-                ComposeNode source = mount.get("source");
-                if (!scope.require(source)) {
-                    return;
+                if (scope.require(mount.get("source"))) {
+                    addBind(key, mount, spec, result);
                 }
-                if (!isRelative(mount) || binds == RelativeBinds.HOST) {
-                    bind(mount, spec);
-                } else if (scope.project().files().kind(source.text()).isFile()) {
-                    result.configs().add(file(mount));
-                    return;
-                } else {
-                    directory(mount, spec);
-                }
+                return;
             }
             default ->
                 scope.diagnostics()
@@ -107,9 +111,42 @@ final class MountConverter {
         result.mounts().add(spec.toMap());
     }
 
-    private static boolean isRelative(ComposeNode mount) {
-        String source = mount.get("source").text();
-        return mount.get("type").text().equals("bind") && !source.isEmpty() && !ProjectPaths.isAbsolute(source);
+    private void addBind(String key, ComposeNode mount, SpecFields spec, Mounts result) {
+        String path = mount.get("source").text();
+        ProjectFiles.Kind kind = scope.project().files().kind(path);
+        Form form = form(key, mount, kind);
+        if (form != Form.HOST_PATH && kind == ProjectFiles.Kind.OTHER) {
+            scope.diagnostics()
+                    .error(
+                            mount.get("source"),
+                            path + " is a socket, pipe or device of this computer; name an absolute path on the nodes");
+            return;
+        }
+        switch (form) {
+            case HOST_PATH -> result.mounts().add(bind(mount, spec));
+            case CONFIG -> result.configs().add(file(mount));
+            case PLAIN_VOLUME -> result.mounts().add(directory(mount, spec));
+            case SHIPPED -> result.mounts().addAll(shipped.convert(key, mount));
+        }
+    }
+
+    private Form form(String key, ComposeNode mount, ProjectFiles.Kind kind) {
+        if (!isRelative(mount) || binds == RelativeBinds.HOST) {
+            return Form.HOST_PATH;
+        }
+        if (ships()) {
+            return shipped.form(key, mount);
+        }
+        return kind.isFile() ? Form.CONFIG : Form.PLAIN_VOLUME;
+    }
+
+    private boolean ships() {
+        return binds == RelativeBinds.SHIP && scope.deployed().upgraded();
+    }
+
+    private static String shipHint(String path) {
+        return "; to use the project's files instead of those there, deploy once with --overwrite "
+                + ShellWords.quote(path);
     }
 
     private void volume(ComposeNode mount, SpecFields spec) {
@@ -136,14 +173,28 @@ final class MountConverter {
         spec.put("Source", scope.name("volumes", source.text())).object("VolumeOptions", options.put("Labels", labels));
     }
 
-    private void bind(ComposeNode mount, SpecFields spec) {
+    private Map<String, Object> bind(ComposeNode mount, SpecFields spec) {
         ComposeNode source = mount.get("source");
         ComposeNode given = mount.get("bind");
-        String path = isRelative(mount) ? scope.project().files().absolute(source.text()) : source.text();
-        if (!given.get("create_host_path").isPresent()
-                && !SYSTEM_PATH.matcher(path).lookingAt()) {
+        ProjectFiles files = scope.project().files();
+        String path = isRelative(mount) ? files.absolute(source.text()) : source.text();
+        if (isRelative(mount) && ships()) {
             scope.diagnostics()
-                    .note(source, "the path must exist on the task's node, unless bind.create_host_path is true");
+                    .note(
+                            source,
+                            source.text() + " stays a path on the nodes, as it is deployed" + shipHint(source.text()));
+        } else if (ships() && path.startsWith(files.absolute(".") + "/")) {
+            scope.diagnostics()
+                    .note(
+                            source,
+                            "an absolute source is a path on the nodes; to ship the project's files, start it with ./");
+        }
+        ComposeNode create = given.get("create_host_path");
+        // A directory in place of the project's files would hide that they are missing.
+        boolean mustExist = create.isPresent() ? !create.flag() : isRelative(mount);
+        creatable.merge(MountLabels.normalized(path), !mustExist, Boolean::logicalAnd);
+        if (!scope.deployed().upgraded() && !create.isPresent() && !MountLabels.isSystemPath(path)) {
+            scope.diagnostics().note(source, "the path must exist on the task's node until all managers are upgraded");
         }
         SpecFields options = new SpecFields().copy("Propagation", given.get("propagation"));
         if (given.get("create_host_path").flag()) {
@@ -158,67 +209,66 @@ final class MountConverter {
         // Docker sets no options for :z, which only the short syntax can give it.
         boolean onlySelinux =
                 given.members().size() == 1 && given.get("selinux").isPresent();
-        spec.put("Source", path).objectIf(given.isPresent() && !onlySelinux, "BindOptions", options);
+        return spec.put("Source", path)
+                .objectIf(given.isPresent() && !onlySelinux, "BindOptions", options)
+                .toMap();
     }
 
     private Map<String, Object> file(ComposeNode mount) {
         ComposeNode source = mount.get("source");
-        String name = nameFor(source.text());
-        scope.diagnostics()
-                .note(
-                        source,
-                        source.text() + " becomes the config " + name
-                                + (mount.get("read_only").flag() ? "" : ", which is read-only"));
-        return data.useFile(name, source, mount.get("target").text());
+        String name = RelativeSources.objectName(scope.project().name(), source.text());
+        String note = source.text() + " becomes the config " + name;
+        if (!mount.get("read_only").flag()) {
+            note = ships()
+                    ? source.text() + " stays the read-only config " + name
+                            + ", as it is deployed; to make it writable," + " deploy once with --overwrite "
+                            + ShellWords.quote(source.text())
+                    : note + ", which is read-only";
+        }
+        scope.diagnostics().note(source, note);
+        return data.useFile(name, source, mount.get("target").text(), binds == RelativeBinds.SHIP);
     }
 
-    private void directory(ComposeNode mount, SpecFields spec) {
+    private Map<String, Object> directory(ComposeNode mount, SpecFields spec) {
         ComposeNode source = mount.get("source");
         String path = source.text();
-        ProjectFiles.Kind kind = scope.project().files().kind(path);
-        if (kind == ProjectFiles.Kind.OTHER) {
+        String name = RelativeSources.objectName(scope.project().name(), path);
+        boolean hasFiles = scope.project().files().kind(path) == ProjectFiles.Kind.DIRECTORY;
+        String inner = relativeDirectories.higher(path + "/");
+        if (ships()) {
             scope.diagnostics()
-                    .error(
+                    .note(
                             source,
-                            path + " is a socket, pipe or device of this computer; name an absolute path on the nodes");
-            return;
-        }
-        if (binds != RelativeBinds.VOLUME) {
+                            path + " stays the pinned volume " + name + ", as it is deployed"
+                                    + (hasFiles ? shipHint(path) : ""));
+        } else if (binds == RelativeBinds.SHIP) {
+            scope.diagnostics().error(source, "failed to ship " + path + ": " + DeployedStack.UPGRADE);
+        } else if (binds == RelativeBinds.CONFIG) {
             scope.diagnostics()
                     .error(
                             source,
                             "the nodes do not have the relative directory " + path
-                                    + "; add --relative-binds volume to use a pinned volume instead, which starts empty,"
-                                    + " or name an absolute path on the nodes");
-            return;
-        }
-        String inner = relativeDirectories.higher(path + "/");
-        if (inner != null && inner.startsWith(path + "/")) {
+                                    + "; use skep stack deploy without --relative-binds to ship it, add --relative-binds"
+                                    + " volume for a pinned volume that starts empty, or name an absolute path on the nodes");
+        } else if (inner != null && inner.startsWith(path + "/")) {
             scope.diagnostics()
                     .error(
                             source,
                             path + " contains " + inner + ", which is mounted too, and two volumes"
                                     + " would not share files; use one named volume with volume.subpath");
+        } else {
+            scope.diagnostics()
+                    .note(
+                            source,
+                            path + " becomes the pinned volume " + name
+                                    + (hasFiles ? "; the files in the directory are not copied" : ""));
         }
-        String name = nameFor(path);
-        scope.diagnostics()
-                .note(
-                        source,
-                        path + " becomes the pinned volume " + name
-                                + (kind == ProjectFiles.Kind.DIRECTORY
-                                        ? "; the files in the directory are not copied"
-                                        : ""));
         Map<String, String> labels =
                 Map.of(StackModel.NAMESPACE, scope.project().name(), "io.skep.volume", "pinned");
-        spec.put("Type", "volume").put("Source", name).object("VolumeOptions", new SpecFields().put("Labels", labels));
-    }
-
-    /** Volumes are found by this name, so it must never change. The hash keeps equal file names apart. */
-    private String nameFor(String path) {
-        String hash = HexFormat.of().formatHex(Digests.sha256().digest(path.getBytes(UTF_8)), 0, 4);
-        String name = scope.project().name() + "_"
-                + path.substring(path.lastIndexOf('/') + 1).replaceAll("[^A-Za-z0-9_.-]", "-");
-        return name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - hash.length() - 1)) + "-" + hash;
+        return spec.put("Type", "volume")
+                .put("Source", name)
+                .object("VolumeOptions", new SpecFields().put("Labels", labels))
+                .toMap();
     }
 
     private Map<String, Object> tmpfs(ComposeNode tmpfs) {

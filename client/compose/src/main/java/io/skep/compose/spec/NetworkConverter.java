@@ -14,6 +14,15 @@ import java.util.stream.Stream;
 
 /** Converts the network attachments of services, and collects the networks that they use. */
 final class NetworkConverter {
+    static final String ADDRESSES = "io.skep.addresses";
+
+    private static final String BRIDGE_OPTION = "com.docker.network.bridge.";
+    private static final Pattern DNS_NAME = Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62}){0,9}");
+
+    /** The bridge options, with their values, that change nothing a task can notice. */
+    private static final Pattern HARMLESS_BRIDGE_OPTION =
+            Pattern.compile("name=.*|enable_(icc|ip_masquerade)=true|host_binding_ipv4=0\\.0\\.0\\.0");
+
     private static final Set<String> PREDEFINED = Set.of("host", "bridge");
     private static final Pattern WORD = Pattern.compile("[\\w.-]+");
 
@@ -22,6 +31,9 @@ final class NetworkConverter {
 
     /** The names by which other services reach a service, besides its own. */
     private final Map<String, Set<String>> extraAliases = new HashMap<>();
+
+    /** The fixed addresses, by the name of their network. */
+    private final Map<String, Set<String>> reserved = new HashMap<>();
 
     NetworkConverter(StackScope scope) {
         this.scope = scope;
@@ -34,14 +46,31 @@ final class NetworkConverter {
                 String[] parts = link.split(":", 2);
                 addAlias(parts[0], parts[parts.length - 1]);
             }
-            // Docker drops container_name, so an alias that nobody needs would restart the tasks that it deployed.
-            mentionedWords(service).forEach(word -> {
-                String named = byContainerName.get(word);
-                if (named != null && !named.equals(key)) {
-                    addAlias(named, word);
-                }
-            });
+            // Older managers know only the aliases of the task spec, where a new one restarts the tasks.
+            if (!scope.deployed().upgraded()) {
+                mentionedWords(service).forEach(word -> {
+                    String named = byContainerName.get(word);
+                    if (named != null && !named.equals(key)) {
+                        addAlias(named, word);
+                    }
+                });
+            }
+            String name = service.get("container_name").text();
+            if (scope.deployed().hasAlias(scope.serviceName(key), name)) {
+                addAlias(key, name);
+            }
+            service.get("networks")
+                    .members()
+                    .forEach((network, attachment) -> fixedAddresses(attachment)
+                            .forEach(address -> reserved.computeIfAbsent(
+                                            scope.name("networks", network), _ -> new LinkedHashSet<>())
+                                    .add(address.text())));
         });
+    }
+
+    private static Stream<ComposeNode> fixedAddresses(ComposeNode attachment) {
+        return Stream.of(attachment.get("ipv4_address"), attachment.get("ipv6_address"))
+                .filter(ComposeNode::isSet);
     }
 
     private static Stream<String> mentionedWords(ComposeNode service) {
@@ -65,22 +94,82 @@ final class NetworkConverter {
         return List.copyOf(networks.values());
     }
 
+    /** Returns the service labels for the network mode, the fixed addresses and the container's own names. */
+    Map<String, String> labels(String key, ComposeNode service) {
+        Map<String, String> labels = new LinkedHashMap<>();
+        ComposeNode mode = service.get("network_mode");
+        String provider = ServiceNetworkMode.provider(scope.project().services(), service);
+        if (provider != null || mode.text().equals("none")) {
+            requireUpgraded(mode);
+            labels.put("io.skep.network-mode", provider == null ? "none" : "service:" + scope.serviceName(provider));
+        }
+        service.get("networks")
+                .members()
+                .forEach((network, attachment) -> fixedAddresses(attachment).forEach(address -> {
+                    requireUpgraded(address);
+                    labels.merge(
+                            ADDRESSES,
+                            scope.name("networks", network) + "=" + address.text(),
+                            (others, entry) -> others + "," + entry);
+                }));
+        // Docker's DNS server answers both of these.
+        List<String> names = Stream.of(service.get("container_name"), service.get("hostname"))
+                .map(ComposeNode::text)
+                .filter(name -> DNS_NAME.matcher(name).matches() && !name.equals(key))
+                .distinct()
+                .toList();
+        boolean attached = !mode.isSet() || mode.text().equals("default");
+        if (scope.deployed().upgraded() && attached && !names.isEmpty()) {
+            labels.put(StackModel.ALIASES, String.join(",", names));
+        }
+        return labels;
+    }
+
+    private void requireUpgraded(ComposeNode key) {
+        if (!scope.deployed().upgraded()) {
+            scope.diagnostics().error(key, DeployedStack.UPGRADE);
+        }
+    }
+
     List<Map<String, Object>> attachments(String key, ComposeNode service) {
         Set<String> extra = extraAliases.getOrDefault(key, Set.of());
-        noteContainerName(key, service.get("container_name"), extra);
+        ComposeNode name = service.get("container_name");
+        if (name.isSet() && !scope.deployed().upgraded() && !extra.contains(name.text())) {
+            scope.diagnostics()
+                    .note(
+                            name,
+                            "has no effect until all managers are upgraded; other services reach this one as " + key);
+        }
         ComposeNode mode = service.get("network_mode");
-        if (mode.isSet() && !mode.text().equals("default")) {
-            if (!PREDEFINED.contains(mode.text())) {
-                scope.diagnostics()
-                        .unsupported(
-                                mode,
-                                mode.text().equals("none")
-                                        ? "tasks cannot run without a network; attach the service only to a network with internal: true"
-                                        : "tasks cannot share another container's network; use host or bridge, or list networks");
-            } else if (service.get("networks").isSet()) {
-                scope.diagnostics().error(mode, "network_mode and networks exclude each other; remove one");
-            }
+        return mode.isSet() && !mode.text().equals("default")
+                ? modeAttachments(service, mode)
+                : listedAttachments(key, service, extra);
+    }
+
+    private List<Map<String, Object>> modeAttachments(ComposeNode service, ComposeNode mode) {
+        if (service.get("networks").isSet()) {
+            scope.diagnostics().error(mode, "network_mode and networks exclude each other; remove one");
+        }
+        if (PREDEFINED.contains(mode.text())) {
             return List.of(Map.of("Target", mode.text()));
+        }
+        // Not reported as unsupported: with --ignore, a client would bypass its VPN.
+        if (!mode.text().equals("none")
+                && ServiceNetworkMode.provider(scope.project().services(), service) == null) {
+            scope.diagnostics()
+                    .error(
+                            mode,
+                            "invalid value \"" + mode.text() + "\": expected host, bridge, none, or service:NAME with a"
+                                    + " service of this stack; for one of another stack, replace the key with the label"
+                                    + " io.skep.network-mode=service:STACK_NAME under deploy.labels");
+        }
+        return List.of();
+    }
+
+    private List<Map<String, Object>> listedAttachments(String key, ComposeNode service, Set<String> extra) {
+        if (service.get("deploy").get("labels").get("io.skep.network-mode").isSet()
+                && !service.get("networks").isSet()) {
+            return List.of();
         }
         Map<String, ComposeNode> given = service.get("networks").members();
         if (given.isEmpty()) {
@@ -113,19 +202,6 @@ final class NetworkConverter {
         return List.copyOf(attachments.values());
     }
 
-    private void noteContainerName(String key, ComposeNode name, Set<String> aliases) {
-        if (name.isSet()) {
-            scope.diagnostics()
-                    .note(
-                            name,
-                            aliases.contains(name.text())
-                                    ? "containers are named after their tasks; " + name.text()
-                                            + " becomes a network alias, as another service mentions it"
-                                    : "has no effect: containers are named after their tasks; other services reach this one as "
-                                            + key);
-        }
-    }
-
     private StackModel.Network network(String name, ComposeNode network) {
         if (scope.isExternal(network)) {
             return new StackModel.Network(name, network, true, Map.of());
@@ -139,13 +215,19 @@ final class NetworkConverter {
         }
         Map<String, String> options = new LinkedHashMap<>();
         network.get("driver_opts").members().forEach((option, value) -> {
-            if (option.startsWith("com.docker.network.bridge.")) {
+            if (!option.startsWith(BRIDGE_OPTION)) {
+                options.put(option, value.text());
+            } else if (HARMLESS_BRIDGE_OPTION
+                    .matcher(option.substring(BRIDGE_OPTION.length()) + "=" + value.text())
+                    .matches()) {
+                scope.diagnostics().note(value, "has no effect: the network is an overlay, not a bridge");
+            } else {
                 scope.diagnostics()
                         .unsupported(
                                 network.get("driver_opts"),
-                                option + " is an option of the bridge driver, and the network is an overlay");
+                                option + " is an option of the bridge driver, and the network is an overlay; ignoring"
+                                        + " it removes any isolation that it provides");
             }
-            options.put(option, value.text());
         });
         ComposeNode ipv4 = network.get("enable_ipv4");
         if (ipv4.isPresent() && !ipv4.flag()) {
@@ -160,11 +242,15 @@ final class NetworkConverter {
                         .put("AuxiliaryAddresses", pool.get("aux_addresses").pairs())
                         .toMap())
                 .toList();
+        Map<String, String> labels = scope.labels(network.get("labels"));
+        if (reserved.containsKey(name)) {
+            labels.putIfAbsent("io.skep.reserved", String.join(",", reserved.get(name)));
+        }
         SpecFields spec = new SpecFields()
                 .put("Name", name)
                 .put("Driver", driver.isSet() && !driver.text().equals("bridge") ? driver.text() : "overlay")
                 .put("Scope", "swarm")
-                .put("Labels", scope.labels(network.get("labels")))
+                .put("Labels", labels)
                 .put("Options", options)
                 .put("Internal", network.get("internal").flag())
                 .put("Attachable", network.get("attachable").flag())

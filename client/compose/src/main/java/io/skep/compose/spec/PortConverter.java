@@ -4,9 +4,11 @@ import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.PortRange;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Converts the published ports of services. */
 final class PortConverter {
@@ -14,7 +16,17 @@ final class PortConverter {
     private static final int PORT_MAX = 65535;
     private static final int COUNT_MAX = 100_000;
 
+    /** Above Linux's ephemeral ports. */
+    private static final int CHOSEN_PORT_MIN = 61000;
+
     private record Port(int published, long target, String protocol, String mode) {}
+
+    /** @param labels the service label for the ports that are bound to an address, if there are any */
+    record Ports(List<Map<String, Object>> specs, Map<String, String> labels) {
+        boolean hasIngress() {
+            return specs.stream().anyMatch(spec -> "ingress".equals(spec.get("PublishMode")));
+        }
+    }
 
     private final StackScope scope;
     private int count;
@@ -24,22 +36,29 @@ final class PortConverter {
     }
 
     /** Returns the ports in the order of Docker 28. A port that is listed for IPv4 and for IPv6 is one. */
-    List<Map<String, Object>> convert(ComposeNode service) {
+    Ports convert(String key, ComposeNode service) {
         if (service.get("network_mode").text().equals("host")) {
             if (service.get("ports").isSet()) {
                 scope.diagnostics().note(service.get("ports"), "has no effect with network_mode: host");
             }
-            return List.of();
+            return new Ports(List.of(), Map.of());
         }
         Map<Port, ComposeNode> ports = new LinkedHashMap<>();
+        Set<String> bound = new LinkedHashSet<>();
         for (ComposeNode port : service.get("ports").items()) {
             try {
-                add(port, ports);
+                for (Port each : expand(port)) {
+                    if (ALL_ADDRESSES.contains(port.get("host_ip").text())) {
+                        ports.put(each, port);
+                    } else {
+                        bound.add(bound(key, port, each));
+                    }
+                }
             } catch (IllegalArgumentException e) {
                 scope.diagnostics().error(port.get("published"), String.valueOf(e.getMessage()));
             }
         }
-        return ports.entrySet().stream()
+        List<Map<String, Object>> specs = ports.entrySet().stream()
                 .sorted(Comparator.comparingInt(port -> port.getKey().published()))
                 .map(port -> new SpecFields()
                         .copy("Name", port.getValue().get("name"))
@@ -49,17 +68,33 @@ final class PortConverter {
                         .put("PublishMode", port.getKey().mode())
                         .toMap())
                 .toList();
+        return new Ports(specs, bound.isEmpty() ? Map.of() : Map.of("io.skep.ports", String.join(",", bound)));
     }
 
-    private void add(ComposeNode port, Map<Port, ComposeNode> ports) {
-        ComposeNode address = port.get("host_ip");
-        if (!ALL_ADDRESSES.contains(address.text())) {
+    /** Returns an entry of {@code io.skep.ports}. No error here offers {@code --ignore}, which would open the port. */
+    private String bound(String key, ComposeNode given, Port port) {
+        ComposeNode address = given.get("host_ip");
+        if (!scope.deployed().upgraded()) {
             scope.diagnostics()
-                    .unsupported(
-                            address,
-                            "a service's port is open on all addresses of the nodes, not only on " + address.text()
-                                    + "; remove the port if only other services use it");
+                    .error(address, "failed to bind a port to " + address.text() + ": " + DeployedStack.UPGRADE);
+        } else if (port.protocol().equals("sctp")) {
+            scope.diagnostics().error(address, "only TCP and UDP ports can be bound to an address");
         }
+        if (port.mode().equals("host")) {
+            scope.diagnostics()
+                    .note(given.get("mode"), "has no effect: a bound port is open on each node that has its address");
+        }
+        int published = port.published();
+        if (published == 0) {
+            int hash = (scope.serviceName(key) + ":" + port.target()).hashCode();
+            published = CHOSEN_PORT_MIN + Math.floorMod(hash, PORT_MAX - CHOSEN_PORT_MIN);
+            scope.diagnostics().note(address, "port " + port.target() + " is published as " + published);
+        }
+        String host = address.text().contains(":") ? "[" + address.text() + "]" : address.text();
+        return host + ":" + published + ":" + port.target() + "/" + port.protocol();
+    }
+
+    private List<Port> expand(ComposeNode port) {
         long target = port.get("target").number();
         if (target < 1 || target > PORT_MAX) {
             scope.diagnostics().error(port.get("target"), "expected a port from 1 to " + PORT_MAX);
@@ -71,8 +106,8 @@ final class PortConverter {
         count += range.size();
         String protocol = port.get("protocol").isSet() ? port.get("protocol").text() : "tcp";
         String mode = port.get("mode").isSet() ? port.get("mode").text() : "ingress";
-        for (int published = range.first(); published <= range.last(); published++) {
-            ports.put(new Port(published, target, protocol, mode), port);
-        }
+        return IntStream.rangeClosed(range.first(), range.last())
+                .mapToObj(published -> new Port(published, target, protocol, mode))
+                .toList();
     }
 }

@@ -2,6 +2,8 @@ package io.skep.compose.spec;
 
 /** What becomes of a bind mount whose source is relative to the Compose file, and so not on the nodes. */
 public enum RelativeBinds {
+    /** Files and directories are shipped to the nodes; see {@link ShippedMounts}. */
+    SHIP,
     /** A file becomes a config, and a directory is an error. */
     CONFIG,
     /** A file becomes a config, and a directory a pinned volume. */

@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Converts services to service specs. Lists have Docker's order, because another order would replace the tasks. */
 final class ServiceConverter {
@@ -56,7 +57,12 @@ final class ServiceConverter {
         checkImage(service);
         HostOptionConverter host = new HostOptionConverter(scope, service);
         Map<String, String> labels = scope.labels(deploy.get("labels"));
-        host.labels().forEach(labels::putIfAbsent);
+        MountConverter.Mounts mounted = mounts.convert(key, service);
+        PortConverter.Ports published = ports.convert(key, service);
+        Map<String, String> networkLabels = networks.labels(key, service);
+        Stream.of(host.labels(), published.labels(), networkLabels).forEach(each -> each.forEach(labels::putIfAbsent));
+        // The name of a service with a fixed address has to resolve to that address, not to a virtual IP.
+        boolean direct = networkLabels.containsKey(NetworkConverter.ADDRESSES) && !published.hasIngress();
         if (!dependencies.label(key).isEmpty()) {
             labels.putIfAbsent("io.skep.depends-on", dependencies.label(key));
         }
@@ -72,7 +78,7 @@ final class ServiceConverter {
         }
         ComposeNode logging = service.get("logging");
         SpecFields task = new SpecFields()
-                .object("ContainerSpec", container(service, host.privileges()))
+                .object("ContainerSpec", container(service, host.privileges(), mounted))
                 .object("Resources", resources.convert(service))
                 .object("Placement", placement(service))
                 .put("Networks", networks.attachments(key, service))
@@ -99,8 +105,9 @@ final class ServiceConverter {
                 .object(
                         "EndpointSpec",
                         new SpecFields()
+                                .put("Mode", direct ? "dnsrr" : "")
                                 .copy("Mode", deploy.get("endpoint_mode"))
-                                .put("Ports", ports.convert(service)));
+                                .put("Ports", published.specs()));
         return new StackModel.Service(
                 scope.serviceName(key),
                 service,
@@ -130,8 +137,7 @@ final class ServiceConverter {
         }
     }
 
-    private SpecFields container(ComposeNode service, SpecFields privileges) {
-        MountConverter.Mounts mounted = mounts.convert(service);
+    private SpecFields container(ComposeNode service, SpecFields privileges, MountConverter.Mounts mounted) {
         List<Map<String, Object>> configs = new ArrayList<>(mounted.configs());
         ComposeNode credentials = service.get("credential_spec");
         SpecFields credentialSpec =

@@ -14,12 +14,19 @@ import java.util.stream.Collectors;
 public final class StackConverter {
     private StackConverter() {}
 
+    /** Converts a project for a cluster that does not have it yet. */
+    public static StackModel convert(ComposeProject project, RelativeBinds binds, Diagnostics diagnostics)
+            throws ComposeException {
+        return convert(project, new BindOptions(binds, Set.of()), DeployedStack.NONE, diagnostics);
+    }
+
     /**
      * Converts a project.
      *
      * @throws ComposeException with every key that prevents the deployment
      */
-    public static StackModel convert(ComposeProject project, RelativeBinds binds, Diagnostics diagnostics)
+    public static StackModel convert(
+            ComposeProject project, BindOptions binds, DeployedStack deployed, Diagnostics diagnostics)
             throws ComposeException {
         KeyTreatments.report(project.root(), diagnostics);
         if (project.services().isEmpty()) {
@@ -29,12 +36,12 @@ public final class StackConverter {
                             ? "the stack has no services"
                             : "all services have profiles; choose one with --profile");
         }
-        StackScope scope = new StackScope(project, diagnostics);
+        StackScope scope = new StackScope(project, deployed, diagnostics);
         ComposeDependencies dependencies = new ComposeDependencies(scope);
         NetworkConverter networks = new NetworkConverter(scope);
         DataConverter data = new DataConverter(scope);
-        ServiceConverter converter =
-                new ServiceConverter(scope, dependencies, networks, data, new MountConverter(scope, binds, data));
+        MountConverter mounts = new MountConverter(scope, binds, data);
+        ServiceConverter converter = new ServiceConverter(scope, dependencies, networks, data, mounts);
         List<StackModel.Service> services = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String key : dependencies.order()) {
@@ -49,8 +56,9 @@ public final class StackConverter {
                 project.root().get("services"),
                 networks.networks(),
                 data.objects(),
-                services,
-                project.inactiveServices().stream().map(scope::serviceName).collect(Collectors.toSet()));
+                deployed.upgraded() ? new MountLabeler(services, mounts.creatablePaths()).labelled() : services,
+                project.inactiveServices().stream().map(scope::serviceName).collect(Collectors.toSet()),
+                mounts.shipments());
         diagnostics.requireNoErrors();
         return model;
     }

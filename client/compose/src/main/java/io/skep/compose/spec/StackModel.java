@@ -19,12 +19,16 @@ public record StackModel(
         List<Network> networks,
         List<Data> data,
         List<Service> services,
-        Set<String> inactiveServices) {
+        Set<String> inactiveServices,
+        List<Shipment> shipments) {
     /** The label that assigns an object to a stack. */
     public static final String NAMESPACE = "com.docker.stack.namespace";
 
     /** The label with a service's image as the file names it. */
     public static final String IMAGE = "com.docker.stack.image";
+
+    /** The label with more DNS names of a service. It is not part of the task spec, so a change restarts nothing. */
+    public static final String ALIASES = "io.skep.aliases";
 
     /** A network, with the body of the request that creates it. */
     public record Network(String name, ComposeNode origin, boolean external, Map<String, Object> spec) {}

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Map;
 
 /** The project under conversion, and the names and labels that its objects get in the cluster. */
-record StackScope(ComposeProject project, Diagnostics diagnostics) {
+record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics diagnostics) {
     /** Compose allows dots, which the names of services and networks cannot have. */
     String serviceName(String key) {
         return project.name() + "_" + key.replace('.', '-');

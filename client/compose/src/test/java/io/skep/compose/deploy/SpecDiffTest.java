@@ -29,6 +29,42 @@ class SpecDiffTest {
     }
 
     @Test
+    void masksThePasswordsOfDrivers() throws IOException {
+        String spec = """
+                {"TaskTemplate": {"LogDriver": {"Options": {"splunk-token": "WORD"}}, "ContainerSpec": {"Mounts":
+                  [{"VolumeOptions": {"DriverConfig": {"Options": {"o": "username=u,password=WORD"}}}}]}}}""";
+        String mount = "{\"VolumeOptions\":{\"DriverConfig\":{\"Options\":{\"o\":\"username=u,password=********\"}}}}";
+
+        assertThat(SpecDiff.between(json(spec), json(spec.replace("WORD", "other"))))
+                .containsExactly(
+                        new Field("LogDriver.Options.splunk-token", "********", "********"),
+                        new Field("Mounts", mount, ""),
+                        new Field("Mounts", "", mount));
+    }
+
+    @Test
+    void hidesBothSidesOfAFieldWithAVariablesValue() throws IOException {
+        DiffRedactor redactor = new DiffRedactor(
+                Map.of("AUTH", "new \"wax\"", "DEBUG", "1", "API_TOKEN", "honey", "USER", "root"),
+                Map.of("API_TOKEN", "honey", "USER", "root"));
+        JsonView before = json("""
+                {"TaskTemplate": {"ContainerSpec": {"Args": ["-a", "old"], "Command": ["su", "root", "10"]}}}""");
+        JsonView after = json("""
+                {"Labels": {"auth": "bee:honey"}, "TaskTemplate": {"ContainerSpec": {"Args": ["-a", "new", "wax"],
+                  "Command": ["su", "root", "100"], "Env": ["DEBUG=1", "LOGIN=honey"],
+                  "Healthcheck": {"Test": ["CMD-SHELL", "ping --password literal"]}}}}""");
+
+        assertThat(SpecDiff.between(before, after).stream().map(redactor::redact))
+                .containsExactlyInAnyOrder(
+                        new Field("Args", "(hidden)", "(hidden)"),
+                        new Field("Command", "[\"su\",\"root\",\"10\"]", "[\"su\",\"root\",\"100\"]"),
+                        new Field("Env.DEBUG", "", "1"),
+                        new Field("Env.LOGIN", "", "(hidden)"),
+                        new Field("Healthcheck.Test", "", "(hidden)"),
+                        new Field("Labels.auth", "", "(hidden)"));
+    }
+
+    @Test
     void theDeployedOrderOfPortsIsKept() throws IOException {
         Map<String, Object> tcp = Map.of("TargetPort", 53, "PublishedPort", 0, "Protocol", "tcp");
         Map<String, Object> udp = Map.of("TargetPort", 53, "PublishedPort", 53, "Protocol", "udp");

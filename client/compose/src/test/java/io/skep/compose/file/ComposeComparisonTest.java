@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Compares every value of a loaded project with the output of the real {@code docker compose config}. */
 class ComposeComparisonTest {
@@ -60,6 +61,19 @@ class ComposeComparisonTest {
     @Test
     void overridesIncludeAndExtends() throws Exception {
         assertSame(Set.of(), PROJECTS.resolve("merged/compose.yaml"), PROJECTS.resolve("merged/compose.override.yaml"));
+    }
+
+    @Test
+    void severalDocumentsAndOctalEscapes() throws Exception {
+        assertSame(Set.of(), PROJECTS.resolve("documents/compose.yaml"));
+    }
+
+    @Test
+    void composeReadsThePrintedProject(@TempDir Path directory) throws Exception {
+        ComposeProject project =
+                TestProjects.load("services: {a: {image: a}, b: {image: b, depends_on: [a]}}", new Diagnostics());
+
+        assertSame(Set.of(), Files.writeString(directory.resolve("compose.yaml"), project.toYaml()));
     }
 
     @Test

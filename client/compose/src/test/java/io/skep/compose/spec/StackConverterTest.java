@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.TestProjects;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Covers the keys that Docker drops. ComposeDeployTest compares the others with docker stack deploy. */
@@ -42,6 +44,40 @@ class StackConverterTest {
                         "io.skep.security-opt", "apparmor=unconfined"));
         assertThat(spec.fields("TaskTemplate", "ContainerSpec", "Privileges"))
                 .hasToString("{NoNewPrivileges=true, SELinuxContext={Type=spc_t}}");
+    }
+
+    @Test
+    void mountsBecomeLabelsThatKeepServicesWithTheirData() throws ComposeException {
+        StackModel stack = convert(RelativeBinds.SHIP, """
+                services:
+                  db: {image: a, volumes: ["own:/own", "both:/both:ro", "logs:/logs"]}
+                  vpn: {image: a, volumes: ["both:/both", "/etc/localtime:/etc/localtime:ro"]}
+                  client:
+                    image: a
+                    network_mode: service:vpn
+                    volumes:
+                      - /srv/made/:/a
+                      - {type: bind, source: /srv/given, target: /b, bind: {create_host_path: false}}
+                  shipper: {image: a, volumes: ["logs:/logs:ro"], deploy: {mode: global}}
+                  plain:
+                    image: a
+                    volumes: [{type: bind, source: /srv/any, target: /a, bind: {create_host_path: true}}]
+                volumes: {own: {}, both: {}, logs: {}}
+                """);
+
+        assertThat(stack.services())
+                .map(service -> service.name() + " "
+                        + new TreeMap<>(new JsonView(service.spec()).texts("Labels"))
+                                .entrySet().stream()
+                                        .filter(label -> MountLabels.ALL.contains(label.getKey()))
+                                        .map(label -> label.toString().replace("io.skep.", ""))
+                                        .toList())
+                .containsExactlyInAnyOrder(
+                        "app_db [binds=locate, binds.near=/srv/given,/srv/made, volumes=keep, volumes.common=app_both]",
+                        "app_vpn [binds=locate, binds.near=/srv/given,/srv/made, volumes=keep, volumes.common=app_both]",
+                        "app_client [binds=locate, binds.create=/srv/made]",
+                        "app_shipper [volumes=keep]",
+                        "app_plain []");
     }
 
     @Test
@@ -103,6 +139,45 @@ class StackConverterTest {
         assertThat(stack.inactiveServices()).containsExactly("app_debug");
     }
 
+    @Test
+    void namesPortsAndNetworkModesBecomeLabels() throws ComposeException {
+        StackModel stack = convert(RelativeBinds.SHIP, """
+                services:
+                  client: {image: a, network_mode: "container:gate.internal"}
+                  vpn:
+                    image: a
+                    container_name: gate.internal
+                    hostname: gate
+                    ports: ["127.0.0.1:8080:80", "[::1]:53-54:53-54/udp"]
+                    networks: {default: {ipv4_address: 10.5.0.2}}
+                    runtime: nvidia
+                networks: {default: {ipam: {config: [{subnet: 10.5.0.0/24}]}}}
+                """);
+        JsonView vpn = new JsonView(stack.services().getFirst().spec());
+        JsonView client = new JsonView(stack.services().getLast().spec());
+
+        assertThat(vpn.texts("Labels"))
+                .isEqualTo(Map.of(
+                        StackModel.NAMESPACE,
+                        "app",
+                        "io.skep.aliases",
+                        "gate.internal,gate",
+                        "io.skep.ports",
+                        "127.0.0.1:8080:80/tcp,[::1]:53:53/udp,[::1]:54:54/udp",
+                        "io.skep.addresses",
+                        "app_default=10.5.0.2",
+                        "io.skep.gpus",
+                        "all"));
+        assertThat(vpn.fields("EndpointSpec")).hasToString("{Mode=dnsrr}");
+        assertThat(vpn.at("TaskTemplate", "Networks").value()).hasToString("[{Target=app_default, Aliases=[vpn]}]");
+        assertThat(client.texts("Labels"))
+                .containsEntry("io.skep.network-mode", "service:app_vpn")
+                .containsEntry("io.skep.depends-on", "app_vpn");
+        assertThat(client.list("TaskTemplate", "Networks")).isEmpty();
+        assertThat(new JsonView(stack.networks().getFirst().spec()).text("Labels", "io.skep.reserved"))
+                .isEqualTo("10.5.0.2");
+    }
+
     /** A changed name would give existing stacks new, empty volumes. */
     @Test
     void relativeBindsGetStableNames() throws ComposeException {
@@ -147,7 +222,7 @@ class StackConverterTest {
                         cpu_shares: 512
                         oom_kill_disable: false
                         expose: [80]
-                        ports: ["127.0.0.1:80:80"]
+                        ports: ["127.0.0.1:80:80/sctp"]
                         network_mode: service:vpn
                         secrets: [absent]
                         depends_on: [web]
@@ -158,10 +233,22 @@ class StackConverterTest {
                 .containsExactly(
                         "compose.yaml:6 NOTE services.web.expose",
                         "compose.yaml:4 UNSUPPORTED services.web.cpu_shares",
-                        "compose.yaml:7 UNSUPPORTED services.web.ports.host_ip",
-                        "compose.yaml:8 UNSUPPORTED services.web.network_mode",
+                        "compose.yaml:7 ERROR services.web.ports.host_ip",
+                        "compose.yaml:8 ERROR services.web.network_mode",
                         "compose.yaml:9 ERROR services.web.secrets.source",
                         "compose.yaml:10 ERROR services.web.depends_on.web");
+    }
+
+    @Test
+    void anUnknownMountOptionIsANoteAsComposeIgnoresIt() throws ComposeException {
+        JsonView mount = service("volumes: ['/etc/app:/app:roz']")
+                .list("TaskTemplate", "ContainerSpec", "Mounts")
+                .getFirst();
+
+        assertThat(mount.text("Target")).isEqualTo("/app");
+        assertThat(mount.flag("ReadOnly")).isFalse();
+        assertThat(diagnostics.all()).singleElement().asString().contains("note", "unknown option roz has no effect");
+        assertThatThrownBy(() -> service("volumes: ['/etc/app:relative']")).isInstanceOf(ComposeException.class);
     }
 
     private JsonView service(String keys) throws ComposeException {

@@ -1,6 +1,7 @@
 package io.skep.dashboard.stack;
 
 import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
 import io.skep.compose.spec.StackModel;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,7 @@ final class StackDeclarations {
         Map<String, String> labels = object.texts("Labels");
         labels.remove(StackModel.NAMESPACE);
         labels.remove(StackModel.IMAGE);
+        MountLabels.ALL.forEach(labels::remove);
         return labels;
     }
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Runs tasks as containers, like SwarmKit's {@code exec.Executor}. Called on the agent's serial executor, so methods
@@ -32,6 +33,9 @@ public interface TaskExecutor {
 
     /** Sets the one listener that is called, on any thread, when {@link #devices} has changed. */
     default void setDeviceListener(Runnable listener) {}
+
+    /** Sets the one listener that is called, on any thread and every few seconds, while the runtime does not work. */
+    default void setOutageListener(Consumer<RuntimeOutage> listener) {}
 
     /**
      * Sets this node's addresses and its access to managers; called again when the addresses change. The node joins no

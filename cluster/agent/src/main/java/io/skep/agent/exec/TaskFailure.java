@@ -6,7 +6,8 @@ public final class TaskFailure extends Exception {
         FATAL,
         TEMPORARY,
         WAITING,
-        HOST_SHUTDOWN
+        HOST_SHUTDOWN,
+        COMPLETED
     }
 
     private final Kind kind;
@@ -48,6 +49,20 @@ public final class TaskFailure extends Exception {
     /** The task was stopped because its host shut down: it has neither failed nor completed. */
     public static TaskFailure hostShutdown() {
         return new TaskFailure("stopped because the host shut down", Kind.HOST_SHUTDOWN);
+    }
+
+    /** The node stopped the task for a cause outside of it. Like {@link #hostShutdown}, that is not a failure. */
+    public static TaskFailure shutDown(String reason) {
+        return new TaskFailure(reason, Kind.HOST_SHUTDOWN);
+    }
+
+    /** The task exited with 0 before its health check passed, so it completes without ever being running. */
+    public static TaskFailure completedWhileStarting() {
+        return new TaskFailure("finished", Kind.COMPLETED);
+    }
+
+    public boolean isCompleted() {
+        return kind == Kind.COMPLETED;
     }
 
     public boolean isTemporary() {

@@ -9,12 +9,14 @@ import java.util.List;
 public final class VolumeClaims {
     private VolumeClaims() {}
 
-    /** Returns a task's claims on a generation of a pinned volume. */
+    /** Returns a task's claims on a generation of a pinned volume. The source of a bind has no such mark. */
     public static List<VolumeClaim> pinned(Task task) {
         return task.getVolumeClaimsCount() == 0
                 ? List.of()
                 : task.getVolumeClaimsList().stream()
-                        .filter(claim -> claim.getKind() == VolumeRecord.Kind.PINNED && claim.getGeneration() != 0)
+                        .filter(claim -> claim.getKind() == VolumeRecord.Kind.PINNED
+                                && claim.getGeneration() != 0
+                                && claim.getHostPath().isEmpty())
                         .toList();
     }
 

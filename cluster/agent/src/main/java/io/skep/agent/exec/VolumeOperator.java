@@ -1,6 +1,7 @@
 package io.skep.agent.exec;
 
 import io.skep.agent.transport.ManagerTransport;
+import io.skep.wire.VolumeMark;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.io.IOException;
@@ -26,6 +27,11 @@ public interface VolumeOperator {
 
     /** Receives all operations of this node whenever they change, so that it can discard the data of other ones. */
     default void retain(List<VolumeOperation> operations) {}
+
+    /** Returns the marks of this node's copies of pinned volumes. It must not wait for the container runtime. */
+    default List<VolumeMark> marks() {
+        return List.of();
+    }
 
     /** A started operation. */
     @FunctionalInterface

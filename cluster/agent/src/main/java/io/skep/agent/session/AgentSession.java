@@ -23,10 +23,12 @@ import io.skep.wire.SubscriptionMessage;
 import io.skep.wire.UpdateDescriptionResponse;
 import io.skep.wire.UpdateTaskStatusRequest;
 import io.skep.wire.UpdateTaskStatusResponse;
+import io.skep.wire.VolumeMark;
 import io.skep.wire.WaitingCall;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
@@ -156,7 +158,7 @@ public final class AgentSession {
      *
      * @param resume the id of the session before, or empty
      */
-    public void open(NodeDescription description, String resume) {
+    public void open(NodeDescription description, List<VolumeMark> volumeMarks, String resume) {
         InboundStream<SessionRequest, SessionMessage> opened =
                 new InboundStream<>("session stream", MessageReceived::new);
         messages = opened;
@@ -165,6 +167,7 @@ public final class AgentSession {
                 SessionRequest.newBuilder()
                         .setDescription(description)
                         .setSessionId(resume)
+                        .addAllVolumeMarks(volumeMarks)
                         .build(),
                 opened);
     }

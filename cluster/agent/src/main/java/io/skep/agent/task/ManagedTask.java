@@ -1,6 +1,7 @@
 package io.skep.agent.task;
 
 import com.google.protobuf.Timestamp;
+import io.skep.agent.exec.RuntimeOutage;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
  *                           └ REJECTED                  └─── FAILED ────┘
  * any of them, once the desired state is SHUTDOWN or higher: ─shutdown (terminate)→ SHUTDOWN
  * STARTING or RUNNING, when the host shuts down: → SHUTDOWN
+ * any of them without a process, while the runtime does not work: → SHUTDOWN, or FAILED from RUNNING
  * </pre>
  *
  * <p>A task leaves ASSIGNED, ACCEPTED and READY only when its desired state is higher, and leaves PREPARING, STARTING
@@ -168,6 +170,27 @@ final class ManagedTask {
             cancelDelay();
             advance();
         }
+    }
+
+    /** Ends the task if it has no process, so that the managers replace it without waiting for the runtime. */
+    void onOutage(RuntimeOutage outage) {
+        if (isTerminal()
+                || !task.getSpec().hasContainer()
+                || !outage.abandon(task.toBuilder().setStatus(status).build())) {
+            return;
+        }
+        cancelDelay();
+        if (active != null) {
+            active.operation.cancel();
+            active = null;
+        }
+        if (status.getState() == TaskState.RUNNING && !shouldStop()) {
+            fail("container is gone, and its exit code is unknown: " + outage.reason());
+        } else {
+            // As at the shutdown of the host, this uses up no restart attempt.
+            transitionTo(TaskState.SHUTDOWN, "node cannot run tasks: " + outage.reason());
+        }
+        advance();
     }
 
     /** Reacts to a changed desired state by cancelling a conflicting operation or delay. */
@@ -364,6 +387,8 @@ final class ManagedTask {
             if (reason instanceof TaskFailure task && task.isHostShutdown()) {
                 // Managers replace such a task without counting a restart attempt or a finished job.
                 transitionTo(TaskState.SHUTDOWN, String.valueOf(reason.getMessage()));
+            } else if (reason instanceof TaskFailure task && task.isCompleted()) {
+                transitionTo(TaskState.COMPLETE, String.valueOf(reason.getMessage()));
             } else if (reason instanceof TaskFailure task && task.isWaiting()) {
                 reportBlocked(String.valueOf(reason.getMessage()));
                 retryAfter(RETRY);

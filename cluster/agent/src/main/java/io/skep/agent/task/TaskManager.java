@@ -66,7 +66,9 @@ public final class TaskManager implements TaskRunner {
         this.executor = executor;
         this.store = store;
         this.clock = clock;
-        this.recovery = new TaskRecovery(executor, this::submit);
+        this.recovery = new TaskRecovery(executor, this::submit, (step, after) -> {
+            var _ = schedule(step, after);
+        });
     }
 
     @Override
@@ -88,6 +90,8 @@ public final class TaskManager implements TaskRunner {
             recovery.note(task);
         }
         tasks.values().forEach(ManagedTask::advance);
+        executor.setOutageListener(
+                outage -> submit(() -> List.copyOf(tasks.values()).forEach(task -> task.onOutage(outage))));
     }
 
     @Override

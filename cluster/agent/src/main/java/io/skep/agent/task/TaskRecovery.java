@@ -4,9 +4,11 @@ import io.skep.agent.exec.TaskExecutor;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +21,11 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(TaskRecovery.class);
+    private static final Duration RETRY = Duration.ofMinutes(1);
 
     private final TaskExecutor executor;
     private final Executor serial;
+    private final BiConsumer<Runnable, Duration> timer;
     private final Set<String> unconfirmed = new LinkedHashSet<>();
     /** Until the first complete assignment; later tasks are started by this daemon. */
     private boolean collecting;
@@ -29,7 +33,8 @@ final class TaskRecovery {
     private boolean recovering;
     private Runnable onChange = () -> {};
 
-    TaskRecovery(TaskExecutor executor, Executor serial) {
+    TaskRecovery(TaskExecutor executor, Executor serial, BiConsumer<Runnable, Duration> timer) {
+        this.timer = timer;
         this.executor = executor;
         this.serial = serial;
     }
@@ -72,6 +77,7 @@ final class TaskRecovery {
                         unconfirmed.removeAll(running);
                     } else {
                         LOG.warn("agent: failed to list the running containers: {}", failure.getMessage());
+                        timer.accept(this::confirm, RETRY);
                     }
                     recovering = false;
                     onChange.run();

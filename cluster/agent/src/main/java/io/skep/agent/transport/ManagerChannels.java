@@ -20,6 +20,7 @@ import io.skep.certs.swarm.TrustRoot;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.HostAndPort;
+import io.skep.linux.NativeTlsCiphers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -73,6 +74,8 @@ public final class ManagerChannels {
 
     /** Returns a transport to the managers of this node's cluster, with mutual TLS. */
     public ManagerTransport transport(TlsIdentity identity) {
+        // The session's connection also carries the responses to node calls, such as shipped files and blobs.
+        NativeTlsCiphers.install();
         return new ManagerTransport() {
             @Override
             public Connection open(String address) throws IOException {

@@ -1,6 +1,8 @@
 package io.skep.control.access;
 
 import com.google.protobuf.Message;
+import io.skep.common.CredentialMask;
+import io.skep.control.model.DumpFailure;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;
@@ -9,6 +11,8 @@ import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.Config;
 import io.skep.wire.ContainerSpec;
+import io.skep.wire.Driver;
+import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Node;
@@ -116,7 +120,7 @@ public final class AuthorizedView implements ClusterState.View {
                                         < Role.OPERATOR_VALUE
                                 ? null
                                 : image;
-                    case VolumeRecord volume -> seesVolume(volume) ? volume : null;
+                    case VolumeRecord volume -> seesVolume(volume) ? shown(volume) : null;
                     default -> null;
                 };
     }
@@ -138,6 +142,20 @@ public final class AuthorizedView implements ClusterState.View {
     private boolean seesVolume(VolumeRecord volume) {
         return rights.roleFor(volume) != Role.NONE
                 || whole.tasksOfVolume(volume.getName()).stream().anyMatch(task -> roleFor(task) != Role.NONE);
+    }
+
+    /** Of a backup, the caller needs only the last error. */
+    private VolumeRecord shown(VolumeRecord volume) {
+        String error = volume.getBackupError();
+        Service dumped = whole.services().byName(DumpFailure.serviceName(error));
+        Annotations annotations = dumped == null ? null : dumped.getSpec().getAnnotations();
+        boolean seesOutput = annotations != null && rights.canSeeEnvironment(rights.roleFor(annotations), annotations);
+        VolumeRecord.Builder shown =
+                volume.toBuilder().setBackupError(seesOutput ? error : DumpFailure.withoutOutput(error));
+        if (volume.hasJob()) {
+            shown.getJobBuilder().clearDumps().clearError();
+        }
+        return shown.build();
     }
 
     private boolean seesNetwork(Network network) {
@@ -165,11 +183,25 @@ public final class AuthorizedView implements ClusterState.View {
     }
 
     private static TaskSpec withoutValues(TaskSpec spec) {
-        if (!spec.hasContainer()) {
-            return spec;
+        TaskSpec.Builder shown = spec.toBuilder();
+        spec.getLogDriver()
+                .getOptionsMap()
+                .forEach((name, value) ->
+                        shown.getLogDriverBuilder().putOptions(name, CredentialMask.logOption(name, value)));
+        if (spec.hasContainer()) {
+            ContainerSpec.Builder container =
+                    shown.getContainerBuilder().clearEnv().clearPullOptions();
+            container.getMountsBuilderList().forEach(AuthorizedView::maskOptions);
         }
-        ContainerSpec.Builder container = spec.getContainer().toBuilder().clearEnv();
-        return spec.toBuilder().setContainer(container.clearPullOptions()).build();
+        return shown.build();
+    }
+
+    private static void maskOptions(Mount.Builder mount) {
+        Driver driver = mount.getVolumeOptions().getDriverConfig();
+        driver.getOptionsMap()
+                .forEach((name, value) -> mount.getVolumeOptionsBuilder()
+                        .getDriverConfigBuilder()
+                        .putOptions(name, CredentialMask.volumeOption(driver.getName(), name, value)));
     }
 
     private @Nullable Task shown(Task task) {

@@ -126,7 +126,7 @@ public final class CallerPermissions {
     }
 
     /** Returns the role over a whole stack, which is what gives its names and volumes. */
-    Role roleForStack(String stack) {
+    public Role roleForStack(String stack) {
         return roleFor(Map.of(STACK_LABEL, stack));
     }
 

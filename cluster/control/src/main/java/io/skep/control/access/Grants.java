@@ -30,8 +30,6 @@ public final class Grants {
                             "volume-driver"))
             .sorted()
             .toList();
-    private static final Pattern PORT = Pattern.compile("[1-9][0-9]{0,4}");
-    private static final int PORT_MAX = 65_535;
     private static final Pattern REPOSITORY = Pattern.compile("[a-z0-9*][a-z0-9._/*-]*|sha256:[0-9a-f*]+");
     private static final Pattern SHARE = Pattern.compile("\\*|[^/]+:/.*");
 
@@ -79,10 +77,7 @@ public final class Grants {
                 require(
                         name.startsWith("/") && MountPolicy.isLiteralPath(name),
                         "expected an absolute path without .. or templates");
-            case "port" ->
-                require(
-                        PORT.matcher(name).matches() && Integer.parseInt(name) <= PORT_MAX,
-                        "expected one port from 1 to " + PORT_MAX + ", without a protocol");
+            case "port" -> require(PortGrant.parse(name) != null, PortGrant.EXPECTED);
             case "share" ->
                 require(SHARE.matcher(name).matches(), "expected SERVER:/PATH, such as share:nas.home:/films");
             case "sysctl" ->

@@ -1,5 +1,7 @@
 package io.skep.control.access;
 
+import io.skep.common.MountLabels;
+import io.skep.common.files.ShippedFiles;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Driver;
@@ -68,6 +70,17 @@ final class MountPolicy {
         };
     }
 
+    /** Returns why the labels that refer to host paths are denied, or null. A task's node would reveal a path. */
+    @Nullable
+    String denial(Annotations service) {
+        return MountLabels.entries(service.getLabelsMap(), MountLabels.NEAR_BINDS).stream()
+                .filter(path -> bind(path) != null)
+                .map(path -> "its label " + MountLabels.NEAR_BINDS + " names the host path " + path
+                        + Grants.hint("mount", path))
+                .findFirst()
+                .orElse(null);
+    }
+
     private @Nullable String bind(String source) {
         if (!isLiteralPath(source)) {
             return "it bind-mounts " + source
@@ -84,8 +97,23 @@ final class MountPolicy {
         if (byDriver != null) {
             return byDriver;
         }
-        if (!mount.getVolumeOptions().getSubpath().isEmpty()) {
+        // Shipped files run only on Skep nodes, which confine a subpath to its volume.
+        if (!mount.getVolumeOptions().getSubpath().isEmpty()
+                && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
             return "it mounts a subpath of volume " + source + ", which cannot be granted; mount the whole volume";
+        }
+        if (mount.getVolumeOptions().containsLabels(MountLabels.KEPT_ANONYMOUS)) {
+            return "it sets the volume label " + MountLabels.KEPT_ANONYMOUS + ", which only Skep sets; remove it";
+        }
+        if (source.isEmpty()
+                && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)
+                && MountLabels.keepsVolumes(service.getLabelsMap())) {
+            // Nodes get it under a name with this prefix, which may be that of an earlier service's volume.
+            source = service.getName() + ".anonymous";
+            if (source.startsWith(StackNames.of(service) + "_")
+                    && StackNames.foreignOwner(state, rights, source) == null) {
+                return null;
+            }
         }
         return source.isEmpty() || rights.allows("volume", source) || isOfStack(source, service)
                 ? null

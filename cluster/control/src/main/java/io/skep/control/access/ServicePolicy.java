@@ -3,7 +3,9 @@ package io.skep.control.access;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Capabilities;
+import io.skep.control.model.BoundPorts;
 import io.skep.control.model.HostOptionResolver;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -12,6 +14,7 @@ import io.skep.wire.ConfigReference;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Driver;
 import io.skep.wire.GenericResource;
+import io.skep.wire.HostOptions;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.PortConfig;
@@ -113,6 +116,7 @@ final class ServicePolicy {
     private final MountPolicy volumes;
     private final ImagePolicy images;
     private final LanNamePolicy names;
+    private final NetworkModePolicy networkModes;
 
     ServicePolicy(ClusterState state, CallerPermissions rights) {
         this.state = state;
@@ -120,6 +124,7 @@ final class ServicePolicy {
         this.volumes = new MountPolicy(state, rights);
         this.images = new ImagePolicy(state, rights);
         this.names = new LanNamePolicy(state, rights);
+        this.networkModes = new NetworkModePolicy(state, rights, this);
     }
 
     /**
@@ -138,17 +143,23 @@ final class ServicePolicy {
                         had.getImage(),
                         current.getPreviousSpec().getTask().getContainer().getImage());
         List<PortConfig> hadPorts = before.getEndpoint().getPortsList();
+        HostOptions options = HostOptionResolver.requested(spec, current);
+        List<HostOptions.BoundPort> hadBound = had.getHostOptions().getBoundPortsList();
         return first(
                 unknown(spec, SERVICE_FIELDS),
                 names.denial(spec.getAnnotations().getLabelsMap()),
                 names.denial(container.getLabelsMap()),
                 denial(spec.getTask(), spec.getAnnotations()),
-                HostOptionPolicy.denial(rights, HostOptionResolver.requested(spec, current)),
+                HostOptionPolicy.denial(rights, options),
                 images.denial(container.getImage(), hadImages),
                 each(container.getUlimitsList(), limit -> UlimitPolicy.denial(rights, limit, had.getUlimitsList())),
                 each(spec.getNetworksList(), this::network),
                 each(spec.getEndpoint().getPortsList(), port -> hadPorts.contains(port) ? null : port(port)),
+                each(
+                        options.getBoundPortsList(),
+                        port -> hadBound.contains(port) ? null : port(BoundPorts.portConfig(port))),
                 DependencyPolicy.denial(state, rights, spec, current),
+                networkModes.denial(spec, current),
                 names.takeoverDenial(spec, before));
     }
 
@@ -169,7 +180,8 @@ final class ServicePolicy {
                         service == null
                                 ? task.getServiceAnnotations()
                                 : service.getSpec().getAnnotations()),
-                each(networks, this::network));
+                each(networks, this::network),
+                networkModes.denial(task));
     }
 
     private @Nullable String denial(TaskSpec spec, Annotations service) {
@@ -178,6 +190,8 @@ final class ServicePolicy {
                 unknown(spec, TASK_FIELDS),
                 unknown(container, CONTAINER_FIELDS),
                 each(container.getMountsList(), mount -> volumes.denial(mount, service)),
+                volumes.denial(service),
+                shippedFiles(spec, service),
                 each(container.getCapabilityAddList(), this::capability),
                 each(container.getSysctlsMap().keySet().stream().sorted().toList(), this::sysctl),
                 privileges(container.getPrivileges()),
@@ -190,6 +204,14 @@ final class ServicePolicy {
                 devices(spec.getResources()),
                 logDriver(spec.getLogDriver()),
                 each(spec.getNetworksList(), this::network));
+    }
+
+    /** Trees belong to a stack, so a role over one of its services, by a label, is not enough. */
+    private @Nullable String shippedFiles(TaskSpec spec, Annotations service) {
+        String stack = service.getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+        return HostOptionSupport.shipsFiles(spec) && rights.roleForStack(stack).getNumber() < Role.OPERATOR_VALUE
+                ? "it mounts shipped files, which requires the operator role for the stack " + stack
+                : null;
     }
 
     private static @Nullable String first(@Nullable String... reasons) {
@@ -334,7 +356,7 @@ final class ServicePolicy {
     private @Nullable String port(PortConfig port) {
         int number = port.getPublishedPort();
         boolean open = number == 0 || (number >= OPEN_PORTS_FROM && !CLUSTER_PORTS.contains(number));
-        return open || rights.allows("port", Integer.toString(number))
+        return open || PortGrant.allows(rights, port)
                 ? null
                 : "it publishes port " + number + ", which is reserved for the hosts (use another port, "
                         + OPEN_PORTS_FROM + " or higher)" + Grants.hint("port", Integer.toString(number));

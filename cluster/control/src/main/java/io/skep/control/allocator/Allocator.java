@@ -1,8 +1,12 @@
 package io.skep.control.allocator;
 
 import com.google.protobuf.Message;
+import io.skep.common.Subnet;
+import io.skep.control.alias.ServiceAliases;
+import io.skep.control.model.BoundPorts;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -12,15 +16,18 @@ import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
 import io.skep.wire.Endpoint;
 import io.skep.wire.EndpointSpec;
+import io.skep.wire.HostOptions;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,6 +60,7 @@ import org.jspecify.annotations.Nullable;
  * which hands it to the scheduler.
  */
 public final class Allocator implements Loop {
+    private static final String TASK_OWNER = "task ";
     private static final String ALLOCATED_MESSAGE = "pending task scheduling";
 
     private final NetworkAllocator networks = new NetworkAllocator();
@@ -78,6 +86,7 @@ public final class Allocator implements Loop {
         }
         for (Service service : oldestFirst(Kind.SERVICE, state.services().values())) {
             claim(service);
+            networks.countFixed(service, 1);
             dirtyServices.add(service.getId());
         }
         List<Task> concerned = state.tasks().values().stream()
@@ -152,11 +161,14 @@ public final class Allocator implements Loop {
         String owner = serviceOwner(event.id());
         if (after != null) {
             claim(after);
+            networks.countFixed(after, 1);
             dirtyServices.add(after.getId());
         } else {
             serviceFailures.remove(event.id());
         }
         if (before != null) {
+            networks.countFixed(before, -1);
+            somethingReleased |= NetworkModes.hasFixedAddress(before.getSpec().getTask());
             Endpoint kept = after == null ? Endpoint.getDefaultInstance() : after.getEndpoint();
             for (Endpoint.VirtualIP address : before.getEndpoint().getVirtualIpsList()) {
                 if (!kept.getVirtualIpsList().contains(address)) {
@@ -178,6 +190,9 @@ public final class Allocator implements Loop {
             dirtyTasks.add(after.getId());
         } else {
             waitingTasks.remove(event.id());
+        }
+        if (before != null && after != null && TaskStates.isDesired(before) && !TaskStates.isDesired(after)) {
+            somethingReleased |= NetworkModes.hasFixedAddress(after.getSpec());
         }
         boolean holdsBefore = before != null && !TaskStates.isTerminal(before);
         boolean holdsAfter = after != null && !TaskStates.isTerminal(after);
@@ -208,6 +223,10 @@ public final class Allocator implements Loop {
     private void observeNode(Event<Node> event) {
         Node before = event.before();
         Node after = event.after();
+        if (after == null || after.getStatus().getState() == NodeStatus.State.DOWN) {
+            // A replacement may be waiting for the fixed address of a task there.
+            dirtyTasks.addAll(waitingTasks);
+        }
         if (after != null) {
             claim(after);
             if (before == null || !before.getAttachmentsList().equals(after.getAttachmentsList())) {
@@ -415,7 +434,7 @@ public final class Allocator implements Loop {
                 return had;
             }
         }
-        int port = ports.allocate(wanted.getProtocol(), service.getId());
+        int port = ports.allocate(wanted.getProtocol(), service.getId(), state);
         return wanted.toBuilder().setPublishedPort(port).build();
     }
 
@@ -464,6 +483,7 @@ public final class Allocator implements Loop {
                 }
                 allocated.setEndpoint(service.getEndpoint());
             }
+            takeOverFixedAddresses(transaction, task);
             allocated.clearNetworks().addAllNetworks(attachments(task, service, state));
         } catch (AllocationException e) {
             waitingTasks.add(id);
@@ -482,7 +502,41 @@ public final class Allocator implements Loop {
                 .setState(TaskState.PENDING)
                 .setTimestamp(ProtoTimes.timestamp(now))
                 .setMessage(ALLOCATED_MESSAGE));
-        transaction.put(Kind.TASK, allocated.build());
+        transaction.put(Kind.TASK, ServiceAliases.applyTo(allocated.build(), service));
+    }
+
+    /**
+     * Frees the fixed addresses of a task that outgoing tasks on lost nodes still own. Those may not terminate for
+     * days, and are stopped if their node returns.
+     */
+    private void takeOverFixedAddresses(Transaction transaction, Task task) throws AllocationException {
+        for (HostOptions.FixedAddress fixed : FixedAddresses.of(task.getSpec())) {
+            ClusterState state = transaction.state();
+            Network network = state.networks().byName(fixed.getNetwork());
+            InetAddress address = Subnet.parseHost(fixed.getAddress());
+            String owner = network == null ? null : networks.owner(network.getId(), address);
+            Task holder = owner != null && owner.startsWith(TASK_OWNER)
+                    ? state.tasks().get(owner.substring(TASK_OWNER.length()))
+                    : null;
+            if (network == null || holder == null || TaskStates.isDesired(holder)) {
+                continue;
+            }
+            if (!TaskStates.isStopped(state, holder)) {
+                throw new AllocationException(
+                        "waiting for the previous task with address " + fixed.getAddress() + " to stop");
+            }
+            Task.Builder stripped = holder.toBuilder();
+            for (NetworkAttachment.Builder attachment : stripped.getNetworksBuilderList()) {
+                if (attachment.getNetwork().getId().equals(network.getId())) {
+                    List<String> kept = attachment.getAddressesList().stream()
+                            .filter(text -> !Subnet.parseHost(text).equals(address))
+                            .toList();
+                    attachment.clearAddresses().addAllAddresses(kept);
+                }
+            }
+            transaction.put(Kind.TASK, stripped.build());
+            networks.release(network.getId(), List.of(fixed.getAddress()), taskOwner(holder.getId()));
+        }
     }
 
     private List<NetworkAttachment> attachments(Task task, @Nullable Service service, ClusterState state)
@@ -490,19 +544,20 @@ public final class Allocator implements Loop {
         String owner = taskOwner(task.getId());
         List<NetworkAttachment> attachments = new ArrayList<>();
         try {
-            if (service != null && Lookups.hasIngressPorts(service.getSpec().getEndpoint())) {
+            if ((service != null && Lookups.hasIngressPorts(service.getSpec().getEndpoint()))
+                    || !BoundPorts.of(task.getSpec()).isEmpty()) {
                 Network ingress = Lookups.ingress(state);
                 if (ingress == null) {
                     throw new AllocationException("network ingress does not exist");
                 }
-                attachments.add(attachment(ingress, NetworkAttachmentConfig.getDefaultInstance(), owner));
+                attachments.add(attachment(task, ingress, NetworkAttachmentConfig.getDefaultInstance()));
             }
             for (NetworkAttachmentConfig config : Lookups.networksOf(task, service)) {
                 Network network = Lookups.network(state, config.getTarget());
                 if (network == null) {
                     throw new AllocationException("network " + config.getTarget() + " does not exist");
                 }
-                attachments.add(attachment(network, config, owner));
+                attachments.add(attachment(task, network, config));
             }
         } catch (AllocationException e) {
             release(attachments, List.of(), owner);
@@ -511,7 +566,7 @@ public final class Allocator implements Loop {
         return attachments;
     }
 
-    private NetworkAttachment attachment(Network network, NetworkAttachmentConfig config, String owner)
+    private NetworkAttachment attachment(Task task, Network network, NetworkAttachmentConfig config)
             throws AllocationException {
         requireAllocated(network);
         NetworkAttachment.Builder attachment = NetworkAttachment.newBuilder()
@@ -519,9 +574,11 @@ public final class Allocator implements Loop {
                 .addAllAliases(config.getAliasesList())
                 .putAllDriverAttachmentOpts(config.getDriverAttachmentOptsMap());
         if (NetworkAllocator.isOverlay(network)) {
+            String owner = taskOwner(task.getId());
+            List<InetAddress> fixed = FixedAddresses.in(task.getSpec(), network);
             attachment.addAllAddresses(
-                    config.getAddressesCount() == 0
-                            ? networks.allocateAddresses(network, owner)
+                    config.getAddressesCount() == 0 || !fixed.isEmpty()
+                            ? networks.allocateAddresses(network, fixed, owner)
                             : networks.allocateRequested(network, config.getAddressesList(), owner));
         }
         return attachment.build();
@@ -670,7 +727,7 @@ public final class Allocator implements Loop {
     }
 
     private static String taskOwner(String id) {
-        return "task " + id;
+        return TASK_OWNER + id;
     }
 
     private static String nodeOwner(String id) {

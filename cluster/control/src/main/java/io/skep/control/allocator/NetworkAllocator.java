@@ -3,14 +3,18 @@ package io.skep.control.allocator;
 import io.skep.common.Subnet;
 import io.skep.wire.Cluster;
 import io.skep.wire.Driver;
+import io.skep.wire.HostOptions;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.IPAMOptions;
 import io.skep.wire.Network;
+import io.skep.wire.Service;
 import java.math.BigInteger;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -51,7 +55,19 @@ public final class NetworkAllocator {
     private static final long VNI_FIRST = 4096;
     private static final long VNI_LAST = (1 << 24) - 1;
 
+    private record Fixed(String networkName, InetAddress address) {
+        Fixed {
+            networkName = networkName.toLowerCase(Locale.ROOT);
+        }
+    }
+
     private final Map<String, List<SubnetAddressPool>> pools = new HashMap<>();
+    /** The addresses that are given only on request, by network ID. */
+    private final Map<String, Set<InetAddress>> reserved = new HashMap<>();
+
+    /** How many services ask for each address. Several can after an automatic rollback. */
+    private final Map<Fixed, Integer> fixed = new HashMap<>();
+
     private final Map<Long, String> vniOwners = new HashMap<>();
     private long nextVni = VNI_FIRST;
 
@@ -77,7 +93,12 @@ public final class NetworkAllocator {
         if (!isOverlay(network) || !isAllocated(network) || pools.containsKey(network.getId())) {
             return;
         }
-        pools.put(network.getId(), poolsOf(network.getIpam().getConfigsList()));
+        pools.put(
+                network.getId(),
+                network.getIpam().getConfigsList().stream()
+                        .map(SubnetAddressPool::of)
+                        .toList());
+        reserved.put(network.getId(), Set.copyOf(FixedAddresses.reserved(network.getSpec())));
         for (long vni : vnis(network.getDriverState())) {
             vniOwners.putIfAbsent(vni, network.getId());
         }
@@ -93,6 +114,7 @@ public final class NetworkAllocator {
 
     void remove(Network network) {
         pools.remove(network.getId());
+        reserved.remove(network.getId());
         vniOwners.values().removeIf(owner -> owner.equals(network.getId()));
     }
 
@@ -136,20 +158,55 @@ public final class NetworkAllocator {
         return pools.containsKey(networkId);
     }
 
+    /** Withholds a service's fixed addresses from others (+1), or stops doing so (-1). */
+    void countFixed(Service service, int change) {
+        for (HostOptions.FixedAddress each : FixedAddresses.of(service.getSpec().getTask())) {
+            fixed.merge(
+                    new Fixed(each.getNetwork(), Subnet.parseHost(each.getAddress())),
+                    change,
+                    (count, added) -> count + added == 0 ? null : count + added);
+        }
+    }
+
+    private boolean isFixed(Network network, InetAddress address) {
+        return !fixed.isEmpty()
+                && fixed.containsKey(
+                        new Fixed(network.getSpec().getAnnotations().getName(), address));
+    }
+
+    private @Nullable String allocateFree(SubnetAddressPool pool, Network network, String owner) {
+        Set<InetAddress> byLabel = reserved.getOrDefault(network.getId(), Set.of());
+        return pool.allocate(owner, address -> byLabel.contains(address) || isFixed(network, address));
+    }
+
+    /** Returns the owner of an address, or null if it is free. */
+    @Nullable
+    String owner(String networkId, InetAddress address) {
+        SubnetAddressPool pool = poolOf(networkId, address);
+        return pool == null ? null : pool.owner(address);
+    }
+
     /**
-     * Takes one free address, with prefix length, from each address family of a network.
+     * Takes one address, with prefix length, from each address family of a network: the fixed one, or else a free one.
      *
      * @throws AllocationException when there is none, then none is taken
      */
-    List<String> allocateAddresses(Network network, String owner) throws AllocationException {
-        List<String> taken = new ArrayList<>();
-        taken.add(allocateIpv4(network, owner));
+    List<String> allocateAddresses(Network network, List<InetAddress> fixedAddresses, String owner)
+            throws AllocationException {
+        List<String> taken = claimAll(network, fixedAddresses, owner);
+        if (fixedAddresses.stream().noneMatch(Inet4Address.class::isInstance)) {
+            try {
+                taken.addFirst(allocateIpv4(network, owner));
+            } catch (AllocationException e) {
+                release(network.getId(), taken, owner);
+                throw e;
+            }
+        }
         for (SubnetAddressPool pool : poolsOf(network.getId())) {
-            if (!pool.subnet().isIpv4()) {
-                String address = pool.allocate(owner);
+            if (!pool.subnet().isIpv4() && taken.size() == 1) {
+                String address = allocateFree(pool, network, owner);
                 if (address != null) {
                     taken.add(address);
-                    break;
                 }
             }
         }
@@ -164,7 +221,7 @@ public final class NetworkAllocator {
     String allocateIpv4(Network network, String owner) throws AllocationException {
         for (SubnetAddressPool pool : poolsOf(network.getId())) {
             if (pool.subnet().isIpv4()) {
-                String address = pool.allocate(owner);
+                String address = allocateFree(pool, network, owner);
                 if (address != null) {
                     return address;
                 }
@@ -181,25 +238,37 @@ public final class NetworkAllocator {
      * @throws AllocationException when one is outside the network or taken, then none is taken
      */
     List<String> allocateRequested(Network network, List<String> wanted, String owner) throws AllocationException {
-        List<String> taken = new ArrayList<>();
-        for (String text : wanted) {
-            InetAddress address;
-            try {
-                address = Subnet.parseHost(text);
-            } catch (IllegalArgumentException e) {
-                release(network.getId(), taken, owner);
-                throw new AllocationException("failed to allocate the requested address: " + e.getMessage());
+        List<InetAddress> addresses;
+        try {
+            addresses = wanted.stream().map(Subnet::parseHost).toList();
+        } catch (IllegalArgumentException e) {
+            throw new AllocationException("failed to allocate the requested address: " + e.getMessage());
+        }
+        for (InetAddress address : addresses) {
+            if (isFixed(network, address)) {
+                throw unavailable(network, address, "is already in use in");
             }
+        }
+        return claimAll(network, addresses, owner);
+    }
+
+    private List<String> claimAll(Network network, List<InetAddress> addresses, String owner)
+            throws AllocationException {
+        List<String> taken = new ArrayList<>();
+        for (InetAddress address : addresses) {
             SubnetAddressPool pool = poolOf(network.getId(), address);
             if (pool == null || !pool.claim(address, owner)) {
                 release(network.getId(), taken, owner);
-                throw new AllocationException(
-                        "address " + text + (pool == null ? " is outside" : " is already in use in") + " network "
-                                + network.getSpec().getAnnotations().getName());
+                throw unavailable(network, address, pool == null ? "is outside" : "is already in use in");
             }
             taken.add(new Subnet(address, pool.subnet().length()).toString());
         }
         return taken;
+    }
+
+    private static AllocationException unavailable(Network network, InetAddress address, String reason) {
+        return new AllocationException("address " + Subnet.text(address) + " " + reason + " network "
+                + network.getSpec().getAnnotations().getName());
     }
 
     /** Takes an address with prefix length, unless somebody else has it; returns whether it is the owner's now. */
@@ -398,20 +467,5 @@ public final class NetworkAllocator {
         return wanted.getName().isEmpty()
                 ? wanted.toBuilder().setName(DEFAULT_IPAM_DRIVER).build()
                 : wanted;
-    }
-
-    private static List<SubnetAddressPool> poolsOf(List<IPAMConfig> configs) {
-        List<SubnetAddressPool> pools = new ArrayList<>();
-        for (IPAMConfig config : configs) {
-            Subnet subnet = Subnet.parseNetwork(config.getSubnet());
-            SubnetAddressPool pool = new SubnetAddressPool(
-                    subnet, config.getRange().isEmpty() ? subnet : Subnet.parseNetwork(config.getRange()));
-            if (!config.getGateway().isEmpty()) {
-                pool.reserve(Subnet.parseHost(config.getGateway()));
-            }
-            config.getReservedMap().values().forEach(address -> pool.reserve(Subnet.parseHost(address)));
-            pools.add(pool);
-        }
-        return pools;
     }
 }

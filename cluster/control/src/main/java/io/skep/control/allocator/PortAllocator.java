@@ -1,8 +1,12 @@
 package io.skep.control.allocator;
 
+import io.skep.control.model.BoundPorts;
+import io.skep.store.ClusterState;
 import io.skep.wire.PortConfig;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Allocates the routing mesh's published ports and tracks the service that owns each. */
@@ -33,15 +37,20 @@ final class PortAllocator {
     }
 
     /**
-     * Gives a service a free port of the dynamic range.
+     * Gives a service a port of the dynamic range that is neither published nor bound to an address.
      *
      * @throws AllocationException when all are taken
      */
-    int allocate(PortConfig.Protocol protocol, String serviceId) throws AllocationException {
+    int allocate(PortConfig.Protocol protocol, String serviceId, ClusterState state) throws AllocationException {
+        Set<Key> bound = state.services().values().stream()
+                .flatMap(service -> BoundPorts.of(service.getSpec().getTask()).stream())
+                .map(port -> key(BoundPorts.portConfig(port)))
+                .collect(Collectors.toSet());
         for (int tried = DYNAMIC_FIRST; tried <= DYNAMIC_LAST; tried++) {
             int port = next;
             next = next == DYNAMIC_LAST ? DYNAMIC_FIRST : next + 1;
-            if (owners.putIfAbsent(new Key(protocol.getNumber(), port), serviceId) == null) {
+            Key key = new Key(protocol.getNumber(), port);
+            if (!bound.contains(key) && owners.putIfAbsent(key, serviceId) == null) {
                 return port;
             }
         }

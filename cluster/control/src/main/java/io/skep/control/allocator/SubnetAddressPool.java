@@ -1,9 +1,11 @@
 package io.skep.control.allocator;
 
 import io.skep.common.Subnet;
+import io.skep.wire.IPAMConfig;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,12 +42,24 @@ final class SubnetAddressPool {
         }
     }
 
+    /** Returns the pool of a subnet, with its gateway and auxiliary addresses taken. */
+    static SubnetAddressPool of(IPAMConfig config) {
+        Subnet subnet = Subnet.parseNetwork(config.getSubnet());
+        SubnetAddressPool pool = new SubnetAddressPool(
+                subnet, config.getRange().isEmpty() ? subnet : Subnet.parseNetwork(config.getRange()));
+        if (!config.getGateway().isEmpty()) {
+            pool.reserve(Subnet.parseHost(config.getGateway()));
+        }
+        config.getReservedMap().values().forEach(address -> pool.reserve(Subnet.parseHost(address)));
+        return pool;
+    }
+
     Subnet subnet() {
         return subnet;
     }
 
     /** Keeps an address from being handed out; one outside the subnet is no error. */
-    void reserve(InetAddress address) {
+    private void reserve(InetAddress address) {
         long offset = subnet.offset(address);
         if (offset >= 0) {
             setOwner(offset, RESERVED);
@@ -78,15 +92,23 @@ final class SubnetAddressPool {
         return true;
     }
 
-    /** Takes the next free address, with prefix length, or null when there is none. */
     @Nullable
-    String allocate(String owner) {
+    String owner(InetAddress address) {
+        return owners.get(subnet.offset(address));
+    }
+
+    /** Takes the next free address that is not withheld, with prefix length, or null when there is none. */
+    @Nullable
+    String allocate(String owner, Predicate<InetAddress> withheld) {
         if (ownedInRange >= rangeLast - rangeFirst + 1) {
             return null;
         }
         long offset = next;
-        while (owners.containsKey(offset)) {
+        while (owners.containsKey(offset) || withheld.test(subnet.at(offset))) {
             offset = offset == rangeLast ? rangeFirst : offset + 1;
+            if (offset == next) {
+                return null;
+            }
         }
         setOwner(offset, owner);
         next = offset == rangeLast ? rangeFirst : offset + 1;

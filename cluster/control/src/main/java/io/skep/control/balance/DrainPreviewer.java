@@ -5,6 +5,8 @@ import io.skep.control.balance.DrainPreview.DataOutcome;
 import io.skep.control.balance.DrainPreview.TaskOutcome;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.NetworkGroups;
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.orchestrator.StartFirstDrainer;
@@ -39,6 +41,8 @@ public final class DrainPreviewer {
     private final ClusterState state;
     private final String nodeId;
     private final PlacementModel model;
+    private final NetworkGroups groups;
+    private final Map<String, TaskOutcome> outcomeByTask = new HashMap<>();
     private final Map<String, PlacementModel.Spread> spreads = new HashMap<>();
 
     /** The IDs of the trial transaction are never stored, and planning volume moves draws no random numbers. */
@@ -65,6 +69,7 @@ public final class DrainPreviewer {
         this.state = state;
         this.nodeId = nodeId;
         this.model = new PlacementModel(state);
+        this.groups = new NetworkGroups(state);
     }
 
     public static DrainPreview preview(ClusterState state, Node node, Instant now) {
@@ -96,7 +101,7 @@ public final class DrainPreviewer {
             if (service == null) {
                 continue;
             }
-            outcomes.add(outcome(service, task));
+            outcomes.add(cachedOutcome(service, task));
             for (Mount mount : task.getSpec().getContainer().getMountsList()) {
                 TaskData data = TaskData.of(state, task, mount);
                 if (data != null && data.kind() != TaskData.Location.REMOTE) {
@@ -111,13 +116,30 @@ public final class DrainPreviewer {
                         .toList());
     }
 
+    /** A provider's outcome is needed for its companions too, and must move it in the model only once. */
+    private TaskOutcome cachedOutcome(Service service, Task task) {
+        TaskOutcome known = outcomeByTask.get(task.getId());
+        if (known == null) {
+            known = outcome(service, task);
+            outcomeByTask.put(task.getId(), known);
+        }
+        return known;
+    }
+
     private TaskOutcome outcome(Service service, Task task) {
         if (TaskStates.isGlobal(service)) {
             return new TaskOutcome(task, Action.STOP, "", "a global service has no replacement on another node");
         }
         Task next = task.toBuilder().setSpec(service.getSpec().getTask()).build();
         PlacementModel.Spread spread = spreads.computeIfAbsent(service.getId(), _ -> model.new Spread(next));
-        for (VolumeRecord volume : VolumePlacement.of(state, task).volumes()) {
+        List<VolumeRecord> volumes =
+                new ArrayList<>(VolumePlacement.of(state, task).volumes());
+        // A provider without a volume is replaced at once if its companion's volume cannot move.
+        groups.members(task).stream()
+                .flatMap(member -> VolumePlacement.of(state, member).volumes().stream())
+                .filter(VolumeRecords::isMoving)
+                .forEach(volumes::add);
+        for (VolumeRecord volume : volumes) {
             if (volume.getKind() == VolumeRecord.Kind.PINNED) {
                 String targetId = targetId(volume);
                 if (targetId.isEmpty()) {
@@ -131,7 +153,25 @@ public final class DrainPreviewer {
                 return new TaskOutcome(task, Action.WITH_VOLUMES, targetId, "");
             }
         }
-        if (!TaskStates.isReplacedWhenEvicted(task)) {
+        Task root = groups.root(task);
+        Service provider = state.services().get(root.getServiceId());
+        if (provider != null
+                && !root.getId().equals(task.getId())
+                && root.getNodeId().equals(nodeId)
+                && groups.provider(root) == null) {
+            String targetId = cachedOutcome(provider, root).targetId();
+            if (targetId.isEmpty()) {
+                return new TaskOutcome(
+                        task,
+                        Action.PENDING,
+                        "",
+                        "it waits for service " + DisplayFormat.serviceName(provider)
+                                + ", whose network namespace it joins");
+            }
+            move(spread, task, targetId);
+            return new TaskOutcome(task, Action.STOP_FIRST, targetId, "");
+        }
+        if (!TaskStates.isReplacedWhenEvicted(task) && !NetworkModes.isCompanion(task.getSpec())) {
             return new TaskOutcome(task, Action.STOP, "", "its restart condition is none");
         }
         boolean startsFirst = isUp() && StartFirstDrainer.applies(state, service, task);
@@ -141,7 +181,8 @@ public final class DrainPreviewer {
                     : "";
             return new TaskOutcome(task, Action.PENDING, "", "no suitable node (" + spread.rejections() + ")" + stop);
         }
-        String targetId = spread.targets().getFirst();
+        List<Task> group = NetworkModes.sharesNamespace(state, task) ? groups.members(task) : List.of();
+        String targetId = group.isEmpty() ? spread.targets().getFirst() : spread.bestTargetFor(group);
         move(spread, task, targetId);
         return new TaskOutcome(task, startsFirst ? Action.START_FIRST : Action.STOP_FIRST, targetId, "");
     }

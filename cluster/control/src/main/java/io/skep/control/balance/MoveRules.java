@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.MoveLabels;
@@ -39,6 +40,10 @@ final class MoveRules {
             return "its update is paused";
         } else if (!TaskStates.isReplacedWhenEvicted(task)) {
             return "its restart condition is none";
+        } else if (NetworkModes.sharesNamespace(state, task)) {
+            return "it shares a network namespace with another service";
+        } else if (NetworkModes.hasFixedAddress(task.getSpec())) {
+            return "it has a fixed address, so the replacement cannot start first";
         }
         for (NamedMount mount : NamedMount.of(task)) {
             VolumeRecord volume = state.volumes().get(mount.name());
@@ -54,6 +59,9 @@ final class MoveRules {
 
     private static @Nullable String tieToNode(ClusterState state, ServiceSpec spec, Task task) {
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
+            if (isAnonymousData(mount)) {
+                return "its anonymous volume at " + mount.getTarget() + " would stay behind";
+            }
             TaskData data = TaskData.of(state, task, mount);
             if (data != null && data.staysOnNode()) {
                 return data.kind() == TaskData.Location.BIND
@@ -73,6 +81,16 @@ final class MoveRules {
         return task.getSpec().getContainer().getHostOptions().getDevicesCount() > 0
                 ? "it uses a device of its node"
                 : null;
+    }
+
+    private static boolean isAnonymousData(Mount mount) {
+        return mount.getType() == Mount.Type.VOLUME
+                && mount.getSource().isEmpty()
+                && !mount.getReadonly()
+                && NamedMount.isLocal(mount)
+                && !mount.getVolumeOptions()
+                        .getLabelsOrDefault(NamedMount.LABEL, "")
+                        .equals(NamedMount.EPHEMERAL);
     }
 
     private static boolean usesHostNetwork(Task task) {

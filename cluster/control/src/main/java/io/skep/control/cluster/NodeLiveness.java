@@ -170,6 +170,16 @@ public final class NodeLiveness implements Loop {
                 setState(transaction, node, NodeStatus.State.READY, Nodes.withoutExecutor(node));
             }
         }
+        report.getMissingFromGossipMap().forEach((id, missing) -> {
+            Node node = transaction.state().nodes().get(id);
+            if (node != null && node.getStatus().getMissingFromGossip() != missing) {
+                transaction.put(
+                        Kind.NODE,
+                        node.toBuilder()
+                                .setStatus(node.getStatus().toBuilder().setMissingFromGossip(missing))
+                                .build());
+            }
+        });
         for (String id : report.getLostNodeIdsList()) {
             Map<String, Lease> known = leases.get(id);
             if (known == null) {

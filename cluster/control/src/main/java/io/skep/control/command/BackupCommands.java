@@ -5,8 +5,11 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.VolumeJobs;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.BackupOutcome;
@@ -42,7 +45,14 @@ final class BackupCommands {
                 return CommandResults.ofId(
                         VolumeJobs.startRestore(transaction, now, command.getRestoreVolume(), ids.nextId()));
             }
-            case SETTINGS -> configure(backups, command.getSettings(), now);
+            case SETTINGS -> {
+                // The nodes' key identifies a repository, also after it was moved or copied.
+                if (!keyId(command.getSettings()).equals(keyId(backups.getSettings()))) {
+                    forgetResults(transaction, now, backups);
+                }
+                configure(backups, command.getSettings(), now);
+            }
+            case CANCEL -> cancel(transaction, now, backups, command.getCancel());
             case DISABLE -> {
                 backups.clear();
                 for (VolumeRecord volume : transaction.state().volumes().values()) {
@@ -53,7 +63,7 @@ final class BackupCommands {
                     }
                 }
             }
-            case STEP_RESULT -> record(backups, command.getStepResult(), now);
+            case STEP_RESULT -> record(transaction.state(), backups, command.getStepResult(), now);
             case RUN_COMPLETED -> backups.setLastRun(command.getRunCompleted());
             case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
@@ -62,6 +72,44 @@ final class BackupCommands {
                     Kind.CLUSTER, cluster.toBuilder().setBackups(backups).build());
         }
         return CommandResults.empty();
+    }
+
+    private static String keyId(BackupSettings settings) {
+        return settings.getRepository().getKeyId();
+    }
+
+    /** The results so far, and those of running backups, say nothing about another repository. */
+    private static void forgetResults(Transaction transaction, Instant now, ClusterBackups.Builder backups) {
+        if (backups.hasSettings()) {
+            cancel(transaction, now, backups, "");
+        }
+        backups.clearSteps().clearUnpinnedVolumes().clearLastRun().setSince(ProtoTimes.timestamp(now));
+        for (VolumeRecord volume : transaction.state().volumes().values()) {
+            if (volume.hasLastBackup() || !volume.getBackupError().isEmpty()) {
+                transaction.put(
+                        Kind.VOLUME,
+                        volume.toBuilder().clearLastBackup().clearBackupError().build());
+            }
+        }
+    }
+
+    private static void cancel(Transaction transaction, Instant now, ClusterBackups.Builder backups, String name) {
+        if (name.isEmpty()) {
+            if (NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.APPLICATIONS)) {
+                backups.setCancellations(backups.getCancellations() + 1);
+            }
+            transaction.state().volumes().values().stream()
+                    .filter(VolumeJobs::isBackingUp)
+                    .toList()
+                    .forEach(volume -> VolumeJobs.cancel(transaction, now, volume));
+            return;
+        }
+        VolumeRecord volume = transaction.state().volumes().get(name);
+        if (volume == null || !VolumeJobs.isBackingUp(volume)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "volume " + name + " is not being backed up; see \"skep backup status\"");
+        }
+        VolumeJobs.cancel(transaction, now, volume);
     }
 
     private static void configure(ClusterBackups.Builder backups, BackupSettings settings, Instant now) {
@@ -74,12 +122,16 @@ final class BackupCommands {
         backups.setSettings(settings);
     }
 
-    private static void record(ClusterBackups.Builder backups, UpdateBackups.StepResult result, Instant now) {
+    private static void record(
+            ClusterState state, ClusterBackups.Builder backups, UpdateBackups.StepResult result, Instant now) {
         BackupOutcome.Builder outcome =
                 backups.getStepsOrDefault(result.getStep(), BackupOutcome.getDefaultInstance()).toBuilder()
                         .setError(result.getError());
         if (result.getError().isEmpty()) {
             outcome.setSucceededAt(ProtoTimes.timestamp(now));
+            if (NodeCapabilities.managersSupport(state, FeatureLevel.APPLICATIONS)) {
+                outcome.setSuccesses(outcome.getSuccesses() + 1);
+            }
         }
         backups.putSteps(result.getStep(), outcome.build());
     }

@@ -1,5 +1,7 @@
 package io.skep.control.command;
 
+import io.skep.common.MountLabels;
+import io.skep.control.alias.ServiceAliases;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
@@ -7,8 +9,10 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.rotation.RotationCommands;
+import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -22,18 +26,22 @@ import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
 import io.skep.wire.NodePolicy;
 import io.skep.wire.NodeRole;
+import io.skep.wire.RotateData;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateBalance;
 import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeSettings;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +67,9 @@ public final class FeatureGate {
             Set.of("gpus", "group-add", "host-device", "ipc", "pid", "privileged", "security-opt", "shm-size");
 
     private record Feature(String name, int level) {}
+
+    private static final Feature EXTENDED_SCHEDULE =
+            new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS);
 
     private FeatureGate() {}
 
@@ -133,16 +144,11 @@ public final class FeatureGate {
             case UPDATE_REGISTRY -> of(command.getUpdateRegistry());
             case UPDATE_CLUSTER ->
                 of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
-            case UPDATE_BACKUPS ->
-                command.getUpdateBackups().hasDisable()
-                        ? null
-                        : new Feature("a backup repository", FeatureLevel.VOLUMES);
+            case UPDATE_BACKUPS -> of(command.getUpdateBackups());
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case ROTATE_DATA ->
-                RotationCommands.changesVersion(state, command.getRotateData())
-                        ? new Feature("rotating secrets and configs", FeatureLevel.VOLUMES)
-                        : null;
+                RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;
             case UPDATE_BALANCE -> of(command.getUpdateBalance());
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
@@ -194,6 +200,22 @@ public final class FeatureGate {
                 : null;
     }
 
+    private static @Nullable Feature of(UpdateBackups change) {
+        if (change.hasCancel()) {
+            return new Feature("skep backup cancel", FeatureLevel.APPLICATIONS);
+        }
+        if (change.getSettings().hasCheckIntervalSeconds()) {
+            return new Feature("--check-every", FeatureLevel.APPLICATIONS);
+        }
+        return change.hasDisable() ? null : new Feature("a backup repository", FeatureLevel.VOLUMES);
+    }
+
+    private static Feature of(RotateData change) {
+        return change.getRestore()
+                ? new Feature("restoring a version of a secret or config", FeatureLevel.APPLICATIONS)
+                : new Feature("rotating secrets and configs", FeatureLevel.VOLUMES);
+    }
+
     private static @Nullable Feature of(UpdateBalance change) {
         if (change.hasStart()) {
             return new Feature("rebalancing", FeatureLevel.VOLUMES);
@@ -216,6 +238,9 @@ public final class FeatureGate {
     }
 
     private static @Nullable Feature ofStartLabels(ServiceSpec spec) {
+        if (JobSchedule.hasExtendedSyntax(spec)) {
+            return EXTENDED_SCHEDULE;
+        }
         for (String label : List.of(JobSchedule.LABEL, Dependency.LABEL)) {
             if (spec.getAnnotations().containsLabels(label)) {
                 return new Feature("the label " + label, FeatureLevel.VOLUMES);
@@ -226,10 +251,24 @@ public final class FeatureGate {
 
     private static @Nullable Feature of(ServiceSpec spec, @Nullable Service current) {
         HostOptions options = HostOptionResolver.requested(spec, current);
-        for (HostOptionLabel label : HostOptionLabel.values()) {
-            if (label.isSetIn(options)) {
-                return new Feature("the label " + label.key(), FeatureLevel.VOLUMES);
+        // The highest level first.
+        for (String label : List.of(ServiceAliases.LABEL, MountLabels.VOLUMES, MountLabels.BINDS, BackupMounts.LABEL)) {
+            if (spec.getAnnotations().containsLabels(label)) {
+                return new Feature("the label " + label, FeatureLevel.APPLICATIONS);
             }
+        }
+        if (HostOptionSupport.shipsFiles(spec.getTask())) {
+            return new Feature("shipping files", FeatureLevel.APPLICATIONS);
+        }
+        if (JobSchedule.hasExtendedSyntax(spec)) {
+            return EXTENDED_SCHEDULE;
+        }
+        HostOptionLabel newest = Stream.of(HostOptionLabel.values())
+                .filter(label -> label.isSetIn(options))
+                .max(Comparator.comparingInt(HostOptionLabel::level))
+                .orElse(null);
+        if (newest != null) {
+            return new Feature("the label " + newest.key(), newest.level());
         }
         return spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord)
                 ? new Feature("the volume label " + NamedMount.LABEL, FeatureLevel.VOLUMES)

@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.control.job.JobRuns;
+import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -27,6 +28,12 @@ final class JobCommands {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
                     "service " + name + " is not a job; only services of mode replicated-job or global-job can be run");
+        }
+        if (JobSchedule.isSuspended(job)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "job " + name + " is suspended, because it has 0 replicas; resume it with \"docker service scale "
+                            + name + "=1\"");
         }
         List<JobRun> runs = JobRuns.of(transaction.state(), job);
         if (!request.getReplace() && !runs.isEmpty() && runs.getLast().getState() == JobRun.State.RUNNING) {

@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.Subnet;
+import io.skep.control.allocator.FixedAddresses;
 import io.skep.control.allocator.NetworkAllocator;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -86,6 +87,7 @@ public final class NetworkCommands {
         }
         checkDriver(spec);
         checkSubnets(state, spec);
+        FixedAddresses.check(spec);
         Network ingress = Lookups.ingress(state);
         if (spec.getIngress() && ingress != null) {
             throw new CommandException(
@@ -181,8 +183,7 @@ public final class NetworkCommands {
     }
 
     public static boolean uses(Service service, Network network, ClusterState state) {
-        return (network.getSpec().getIngress()
-                        && Lookups.hasIngressPorts(service.getSpec().getEndpoint()))
+        return (network.getSpec().getIngress() && Lookups.needsIngress(service.getSpec()))
                 || Lookups.networksOf(service.getSpec()).stream()
                         .anyMatch(config -> network.equals(Lookups.network(state, config.getTarget())));
     }

@@ -9,6 +9,7 @@ import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
+import io.skep.control.volume.NewerCopies;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -43,9 +44,11 @@ final class NodeCommands {
             throw new CommandException(Code.UNKNOWN, "node " + command.getNodeId() + " not found");
         }
         Node.Builder registered = node.toBuilder()
+                .clearVolumesUnreported()
                 .setStatus(NodeStatus.newBuilder()
                         .setState(NodeStatus.State.READY)
                         .setAddr(command.getAddress())
+                        .setMissingFromGossip(node.getStatus().getMissingFromGossip())
                         .setMessage(command.getWithoutExecutor()));
         NodeDescription.Builder description = command.getDescription().toBuilder();
         if (!command.getWithoutExecutor().isEmpty()) {
@@ -58,6 +61,7 @@ final class NodeCommands {
         registered.setDescription(description);
         Node after = registered.build();
         liveness.registered(after, command.getManagerId(), now);
+        NewerCopies.report(transaction, now, after, command.getVolumeMarksList());
         return CommandResults.of(after.equals(node) ? node : transaction.put(Kind.NODE, after));
     }
 

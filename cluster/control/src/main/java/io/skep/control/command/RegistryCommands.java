@@ -78,6 +78,9 @@ public final class RegistryCommands {
                 }
             }
         }
+        if (settings.getEnabled()) {
+            BoundPortRules.checkRegistryPort(state, settings.getPort());
+        }
     }
 
     private static void put(Transaction transaction, Cluster cluster, List<RegistryImage> images) {

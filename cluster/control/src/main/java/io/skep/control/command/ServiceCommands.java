@@ -1,5 +1,7 @@
 package io.skep.control.command;
 
+import io.skep.control.alias.ServiceAliases;
+import io.skep.control.allocator.FixedAddresses;
 import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
@@ -9,6 +11,7 @@ import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.rotation.VersionRules;
 import io.skep.control.volume.BackupLabels;
@@ -59,6 +62,7 @@ final class ServiceCommands {
             throw new CommandException(
                     Code.ALREADY_EXISTS, "name conflicts with an existing object: service " + name + " already exists");
         }
+        TaskLimit.check(state, null, spec);
         Service.Builder service =
                 Service.newBuilder().setId(ids.nextId()).setSpec(spec).setSpecVersion(Version.getDefaultInstance());
         if (isJob(spec)) {
@@ -78,7 +82,10 @@ final class ServiceCommands {
         Service updated;
         if (request.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS) {
             updated = rolledBack(service, now);
+            NetworkModeValidation.check(state, updated.getSpec());
+            FixedAddresses.check(state, updated.getSpec());
             checkPorts(state, service.getId(), updated.getSpec().getEndpoint());
+            BoundPortRules.check(state, service.getId(), updated.getSpec());
             checkReferences(state, updated.getSpec());
             String missing = Lookups.missingReference(state, updated.getSpec());
             if (missing != null) {
@@ -90,6 +97,7 @@ final class ServiceCommands {
         } else {
             updated = updated(state, service, now, request);
         }
+        TaskLimit.check(state, service.getSpec(), updated.getSpec());
         updated = withLabelsApplied(state, service, updated);
         Lookups.requireVersion(Kind.SERVICE, service, true, request.getServiceVersion());
         return CommandResults.of(transaction.put(Kind.SERVICE, updated));
@@ -168,13 +176,18 @@ final class ServiceCommands {
         ServiceValidation.check(spec);
         VolumeLabels.check(spec);
         BackupLabels.check(spec);
+        ShippedFileLabels.check(spec);
+        ServiceAliases.check(spec);
         Service current = state.services().get(serviceId);
         LabelSpelling.check(spec, current);
         MoveLabels.check(spec);
         VersionRules.requireCurrent(
                 state, spec, current == null ? ServiceSpec.getDefaultInstance() : current.getSpec());
         ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));
+        NetworkModeValidation.check(state, resolved);
+        FixedAddresses.check(state, resolved);
         checkPorts(state, serviceId, resolved.getEndpoint());
+        BoundPortRules.check(state, serviceId, resolved);
         if (Lookups.hasIngressPorts(resolved.getEndpoint()) && Lookups.ingress(state) == null) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "service needs ingress network, but no ingress network is present");

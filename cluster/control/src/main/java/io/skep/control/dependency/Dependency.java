@@ -2,6 +2,7 @@ package io.skep.control.dependency;
 
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
+import io.skep.control.model.NetworkModes;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.util.ArrayList;
@@ -42,6 +43,13 @@ public record Dependency(String service, Condition condition, boolean required) 
     /** Returns the dependencies in effect. A label that an earlier release stored is not in effect. */
     public static List<Dependency> of(Service service) {
         return service.getOrdered() ? validIn(service.getSpec()) : List.of();
+    }
+
+    /** Returns the implicit dependency of a spec on the service whose network namespace it joins, if any. */
+    public static List<Dependency> onProvider(ServiceSpec spec) {
+        return NetworkModes.isCompanion(spec.getTask())
+                ? List.of(new Dependency(NetworkModes.providerName(spec.getTask()), Condition.SERVICE_STARTED, true))
+                : List.of();
     }
 
     /** Returns the dependencies of a spec, or none if its label is invalid. */

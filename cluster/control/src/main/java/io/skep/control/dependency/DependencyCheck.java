@@ -1,6 +1,7 @@
 package io.skep.control.dependency;
 
 import io.skep.control.dependency.Dependency.Condition;
+import io.skep.control.job.EarlierStart;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -58,7 +59,7 @@ public final class DependencyCheck {
     public @Nullable Obstacle obstacle(Service service) {
         Obstacle optional = null;
         for (Dependency dependency : Dependency.of(service)) {
-            Obstacle obstacle = obstacle(dependency);
+            Obstacle obstacle = obstacle(service, dependency);
             if (obstacle == null || DependencyGraph.isCyclicSinceRollback(state, service, List.of(dependency))) {
                 continue;
             }
@@ -70,9 +71,14 @@ public final class DependencyCheck {
         return optional;
     }
 
-    private @Nullable Obstacle obstacle(Dependency dependency) {
+    private @Nullable Obstacle obstacle(Service dependent, Dependency dependency) {
         Service service = consult(dependency);
-        if (service != null && hasCompleted(service)) {
+        // A later run of a migration must not hold restarts of a version that has already started.
+        if (service != null
+                && (hasCompleted(service)
+                        || (dependency.condition() == Condition.SERVICE_COMPLETED_SUCCESSFULLY
+                                && TaskStates.isJob(service)
+                                && EarlierStart.exists(state, dependent, Dependency.LABEL)))) {
             return awaitsInherited(service) ? new Obstacle(dependency, true) : null;
         }
         boolean met = service != null && isUp(service, dependency.condition());

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Validates the dependencies of a service against those of the others. */
@@ -86,6 +87,9 @@ public final class DependencyGraph {
 
     private static List<Dependency> dependenciesOf(ClusterState state, String name) {
         Service service = state.services().byName(name);
-        return service == null ? List.of() : Dependency.of(service);
+        return service == null
+                ? List.of()
+                : Stream.concat(Dependency.of(service).stream(), Dependency.onProvider(service.getSpec()).stream())
+                        .toList();
     }
 }

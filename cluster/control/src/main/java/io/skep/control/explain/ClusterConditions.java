@@ -4,11 +4,13 @@ import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
 import io.skep.control.allocator.HostSubnets;
 import io.skep.control.command.NetworkCommands;
+import io.skep.control.model.BoundPorts;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.EngineVersion;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
+import io.skep.wire.HostOptions.BoundPort;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
@@ -30,6 +32,7 @@ public final class ClusterConditions {
     private static final Set<String> ROUTING_MESH_CONDITIONS = Set.of(
             NodeCondition.Type.ADDRESS.id(),
             NodeCondition.Type.DATA_PATH.id(),
+            NodeCondition.Type.GOSSIP.id(),
             NodeCondition.Type.REPAIR_FAILED.id(),
             NodeCondition.Type.SUBNET_COLLISION.id());
 
@@ -64,6 +67,16 @@ public final class ClusterConditions {
                         "upgrade Docker Engine on this node to 29.2.1 or newer"));
             }
         }
+        if (node.getStatus().getMissingFromGossip()) {
+            conditions.add(report(
+                    NodeCondition.Type.GOSSIP,
+                    "",
+                    "the node is missing from gossip, so its tasks cannot be reached from other nodes over overlay"
+                            + " networks or published ports; new tasks prefer other nodes",
+                    "let the nodes reach each other's advertised addresses on 7946/tcp, 7946/udp and the data path"
+                            + " port; behind NAT, use a VPN, or keep only tasks there that need no overlay network"));
+        }
+        conditions.addAll(UnservedPorts.conditions(visible, node));
         conditions.removeIf(condition -> condition.getType().equals(NodeCondition.Type.SUBNET_COLLISION.id())
                 && visible.networks().byName(condition.getSubject()) == null);
         conditions.removeIf(condition -> isBackup(condition) && !seesBackup(visible, condition));
@@ -126,7 +139,9 @@ public final class ClusterConditions {
     /** Returns the conditions of a node that may keep a service from working. */
     static List<NodeConditionReport> affecting(ClusterState visible, Node node, Service service, boolean hasTask) {
         List<PortConfig> ports = service.getEndpoint().getPortsList();
-        boolean usesMesh = ports.stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS);
+        List<BoundPort> bound = BoundPorts.of(service.getSpec().getTask());
+        boolean usesMesh = !bound.isEmpty()
+                || ports.stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS);
         return of(visible, node).stream()
                 .filter(condition -> {
                     if (isBackup(condition)) {
@@ -138,7 +153,10 @@ public final class ClusterConditions {
                         return false;
                     }
                     if (condition.getType().equals(NodeCondition.Type.PORT_CONFLICT.id())) {
-                        return ports.stream().anyMatch(port -> subject(port).equals(condition.getSubject()));
+                        return ports.stream().anyMatch(port -> subject(port).equals(condition.getSubject()))
+                                || bound.stream()
+                                        .anyMatch(port ->
+                                                BoundPorts.hostSide(port).equals(condition.getSubject()));
                     }
                     if (condition.getType().equals(NodeCondition.Type.SUBNET_COLLISION.id())) {
                         Network network = visible.networks().byName(condition.getSubject());

@@ -8,6 +8,7 @@ import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -76,7 +77,9 @@ public final class ClusterStatus {
 
     public static StatusFinding finding(Subject node, NodeConditionReport condition) {
         return new StatusFinding(
-                CRITICAL_CONDITIONS.contains(condition.getType()) ? Severity.CRITICAL : Severity.WARNING,
+                CRITICAL_CONDITIONS.contains(condition.getType()) || Nodes.isBlocking(condition.getType())
+                        ? Severity.CRITICAL
+                        : Severity.WARNING,
                 condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())
                         ? Category.CERTIFICATE
                         : Category.CONDITION,
@@ -106,7 +109,7 @@ public final class ClusterStatus {
                     .filter(member -> !member.reachable())
                     .forEach(member -> details.add(nameOf(member) + " is unreachable at " + member.address()));
         }
-        details.add("tasks keep running, but nothing is scheduled; other findings are from the last known state");
+        details.add("no task is started or replaced; other findings are from the last known state");
         findings.add(new StatusFinding(
                 Severity.CRITICAL,
                 Category.QUORUM,
@@ -154,7 +157,7 @@ public final class ClusterStatus {
     }
 
     private List<String> tolerance() {
-        QuorumStatus quorum = QuorumStatus.of(members);
+        QuorumStatus quorum = QuorumStatus.of(members, state);
         return quorum.isAvailable() && quorum.reachable() == quorum.required() && seesAllManagers()
                 ? List.of("the cluster loses its quorum if one more manager fails")
                 : List.of();

@@ -5,6 +5,7 @@ import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
@@ -296,7 +297,7 @@ public final class Explainer {
         FindingCollector findings = new FindingCollector();
         String name = DisplayFormat.name(node);
         boolean ready = node.getStatus().getState() == NodeStatus.State.READY;
-        boolean available = ready && node.getSpec().getAvailability() == Availability.ACTIVE;
+        boolean available = Nodes.isAvailable(node);
         int conditions = addConditions(node, ClusterConditions.of(visible, node), findings);
         int running = 0;
         for (Task task : visible.tasksOfNode(node.getId())) {
@@ -313,9 +314,9 @@ public final class Explainer {
                         : "; " + running + (running == 1 ? " task" : " tasks") + " running");
         if (available) {
             addServices(node, running, findings);
-        } else if (ready) {
+        } else if (ready && node.getSpec().getAvailability() != Availability.ACTIVE) {
             findings.add(name, Diagnosis.of("does not accept new tasks", PlacementExplainer.activateHint(node)));
-        } else {
+        } else if (!ready) {
             findings.add(
                     name,
                     Diagnosis.of(
@@ -357,8 +358,7 @@ public final class Explainer {
                                         "could run on this node, but running tasks are"
                                                 + " not rebalanced when a node becomes available",
                                         new Hint(
-                                                "rebalance the service (restarts its tasks)",
-                                                "docker service update --force SERVICE")));
+                                                "see which tasks a rebalance would move", "skep rebalance --dry-run")));
                     }
                 });
             }

@@ -3,6 +3,7 @@ package io.skep.control.explain;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MoveStatus;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
@@ -54,7 +55,9 @@ final class MoveExplainer {
                     "volume " + volume.getName(),
                     Diagnosis.of(
                             "still on the drained node " + source
-                                    + (move.getTasksStay() ? ", where its tasks keep running" : "")
+                                    + (move.getTasksStay() && hasRunningTask(volume)
+                                            ? ", where its tasks keep running"
+                                            : "")
                                     + "; the move " + route
                                     + (move.getPhase() == VolumeMove.Phase.CANCELLED ? " was " : " ")
                                     + status,
@@ -63,5 +66,10 @@ final class MoveExplainer {
                                     "end the drain",
                                     "docker node update --availability active " + DisplayFormat.shellQuote(source))));
         }
+    }
+
+    private boolean hasRunningTask(VolumeRecord volume) {
+        return visible.tasksOfVolume(volume.getName()).stream()
+                .anyMatch(task -> TaskStates.isServing(task) && !TaskStates.isStopped(visible, task));
     }
 }

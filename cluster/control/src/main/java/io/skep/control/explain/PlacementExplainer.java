@@ -4,6 +4,7 @@ import io.skep.common.EditDistance;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Nodes;
 import io.skep.control.scheduler.NodeFilter;
 import io.skep.control.scheduler.NodeFilters;
 import io.skep.control.scheduler.NodeLoad;
@@ -13,6 +14,7 @@ import io.skep.control.scheduler.TaskFeature;
 import io.skep.store.ClusterState;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PlatformOrBuilder;
@@ -112,6 +114,10 @@ final class PlacementExplainer {
             default -> "node has not reconnected to a manager yet";
         };
         if (state.isEmpty()) {
+            NodeConditionReport blocking = Nodes.blockingCondition(node);
+            if (blocking != null) {
+                return "node cannot run tasks (" + blocking.getMessage() + ")";
+            }
             return node.getSpec().getAvailability() == Availability.DRAIN ? "node is drained" : "node is paused";
         }
         String message = node.getStatus().getMessage();
@@ -261,13 +267,14 @@ final class PlacementExplainer {
                 continue;
             }
             if (node.getStatus().getState() == NodeStatus.State.READY) {
-                hints.add(activateHint(node));
+                NodeConditionReport blocking = Nodes.blockingCondition(node);
+                hints.addAll(blocking == null ? List.of(activateHint(node)) : StatusFinding.hints(blocking.getFix()));
             } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
                 hints.add(new Hint(
                         "start " + DisplayFormat.name(node) + " and its daemon, or check that it can reach a manager",
                         ""));
             }
-            if (hints.size() == 2) {
+            if (hints.size() >= 2) {
                 break;
             }
         }

@@ -1,7 +1,11 @@
 package io.skep.control.explain;
 
+import io.skep.common.NodeCondition;
+import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
+import io.skep.wire.Node;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft quorum as one manager sees it. Only voters count.
@@ -19,6 +23,22 @@ public record QuorumStatus(String leaderId, int managers, int reachable) {
                         .orElse(""),
                 voters.size(),
                 (int) voters.stream().filter(Member::reachable).count());
+    }
+
+    /** Also counts out the managers that respond, but report that they cannot store entries. */
+    public static QuorumStatus of(List<Member> members, ClusterState state) {
+        QuorumStatus quorum = of(members);
+        long failed = members.stream()
+                .filter(member -> member.voter() && member.reachable() && !member.leader())
+                .filter(member -> hasFailed(state.nodes().get(member.nodeId())))
+                .count();
+        return new QuorumStatus(quorum.leaderId, quorum.managers, quorum.reachable - (int) failed);
+    }
+
+    private static boolean hasFailed(@Nullable Node manager) {
+        return manager != null
+                && manager.getDescription().getConditionsList().stream()
+                        .anyMatch(condition -> condition.getType().equals(NodeCondition.Type.MANAGER_FAILED.id()));
     }
 
     public int required() {

@@ -24,6 +24,9 @@ final class ScheduleExplainer {
         if (schedule == null) {
             return last + "; this manager cannot read its schedule";
         }
+        if (JobSchedule.isSuspended(job)) {
+            return last + "; suspended, because it has 0 replicas";
+        }
         Instant next = new HandledTimes(schedule.cron(), job.getSchedule().getHandledList()).next(now);
         return last + "; next run in " + DisplayFormat.duration(Duration.between(now, next)) + ", at "
                 + Times.format(next);

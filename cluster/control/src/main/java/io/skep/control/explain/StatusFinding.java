@@ -6,6 +6,7 @@ import io.skep.wire.Node;
 import io.skep.wire.Service;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * A problem that {@code skep status} reports.
@@ -30,9 +31,21 @@ public record StatusFinding(
         this(severity, category, subject, message, List.of(), List.of(hints));
     }
 
+    public StatusFinding withHints(UnaryOperator<Hint> change) {
+        return new StatusFinding(
+                severity,
+                category,
+                subject,
+                message,
+                details,
+                hints.stream().map(change).toList());
+    }
+
     public enum Severity {
         CRITICAL,
-        WARNING
+        WARNING,
+        /** A risk, and no fault: the cluster still counts as healthy. */
+        NOTICE
     }
 
     /** Causes come before their effects. */

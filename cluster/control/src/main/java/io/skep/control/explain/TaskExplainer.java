@@ -1,8 +1,13 @@
 package io.skep.control.explain;
 
+import io.skep.common.TaskErrors;
+import io.skep.control.bind.BindSources;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NetworkGroups;
+import io.skep.control.model.NetworkModes;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
@@ -10,7 +15,10 @@ import io.skep.control.orchestrator.Slots;
 import io.skep.control.scheduler.NodeFilter;
 import io.skep.control.scheduler.NodeFilters;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -27,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Describes a task's history and current status, and suggests fixes. */
@@ -34,6 +43,7 @@ final class TaskExplainer {
     private static final int KILLED = 137;
     private static final int NOT_EXECUTABLE = 126;
     private static final int NOT_FOUND = 127;
+    private static final Pattern EXEC_ERROR = Pattern.compile("exec: \"|executable file .*not found");
 
     private final ClusterState state;
     private final ClusterState visible;
@@ -41,6 +51,7 @@ final class TaskExplainer {
     private final Slots slots;
     private final RestartSupervisor restarts;
     private final Scheduler scheduler;
+    private final NetworkGroups networkGroups;
     /** What was said of tasks that ask for the same: a service may have thousands of them. */
     private final Map<NodeFilters, Diagnosis> placements = new LinkedHashMap<>();
 
@@ -58,6 +69,7 @@ final class TaskExplainer {
         this.slots = slots;
         this.restarts = restarts;
         this.scheduler = scheduler;
+        this.networkGroups = new NetworkGroups(state);
     }
 
     /** Returns the name of the node of a task. */
@@ -193,6 +205,20 @@ final class TaskExplainer {
             String error = task.getStatus().getErr();
             return Diagnosis.of("pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
         }
+        VolumeObstacle obstacle = NetworkModes.sharesNamespace(state, task)
+                        && VolumePlacement.of(state, task).obstacle() == null
+                ? scheduler.networkObstacle(state, networkGroups, task)
+                : null;
+        if (obstacle == null && BindSources.applyTo(state, task)) {
+            obstacle = scheduler.bindObstacle(state, networkGroups, task);
+        }
+        if (obstacle != null) {
+            return Diagnosis.of(
+                    "pending: " + obstacle.cause(),
+                    obstacle.choices().stream()
+                            .map(choice -> new Hint(choice.text(), choice.command()))
+                            .toArray(Hint[]::new));
+        }
         Diagnosis byVolume = new VolumeExplainer(state, visible, scheduler).pending(task);
         if (byVolume != null) {
             return byVolume;
@@ -284,13 +310,15 @@ final class TaskExplainer {
         if (restarts.mayRestart(state, service, task)) {
             return new Diagnosis(failures(service, task), List.of(), hints);
         }
-        hints.add(
-                service.hasSchedule()
-                        ? new Hint("run it again now", "skep job run " + DisplayFormat.serviceName(service))
-                        : new Hint(
-                                "redeploy the service",
-                                "docker service update --force "
-                                        + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+        if (!cannotRunCommand(task) && !isForOtherPlatform(task)) {
+            hints.add(
+                    service.hasSchedule()
+                            ? new Hint("run it again now", "skep job run " + DisplayFormat.serviceName(service))
+                            : new Hint(
+                                    "redeploy the service",
+                                    "docker service update --force "
+                                            + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+        }
         String why = task.getSpec().getRestart().getMaxAttempts() > 0
                         && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
                 ? "it reached its limit of " + task.getSpec().getRestart().getMaxAttempts() + " restart attempts"
@@ -378,6 +406,12 @@ final class TaskExplainer {
         if (task.getStatus().getMessage().contains("host shut down")) {
             return "was stopped " + age(task) + " ago, when " + node + " shut down";
         }
+        if (next != null
+                && !task.getNetworkTaskId().isEmpty()
+                && !task.getNetworkTaskId().equals(next.getNetworkTaskId())) {
+            return "was stopped " + age(task) + " ago with service " + NetworkModes.providerName(task.getSpec())
+                    + ", whose network namespace it joined";
+        }
         if (task.getStatus().getState() == TaskState.ORPHANED) {
             return "was lost: " + task.getStatus().getMessage();
         }
@@ -391,6 +425,17 @@ final class TaskExplainer {
         String error = error(task).toLowerCase(Locale.ROOT);
         TaskSpec spec = task.getSpec();
         String service = DisplayFormat.shellQuote(task.getServiceAnnotations().getName());
+        // The rest of such an error is the output of a health check, which may say anything.
+        if (error.contains(TaskErrors.OUT_OF_MEMORY)) {
+            return List.of(memoryHint(task, service), logsHint(task));
+        }
+        if (error.contains(TaskErrors.UNHEALTHY)) {
+            return List.of(
+                    logsHint(task),
+                    new Hint(
+                            "it was stopped because its health check failed; if it only starts slowly, give it longer",
+                            "docker service update --health-start-period DURATION " + service));
+        }
         if (error.contains("address already in use") || error.contains("port is already allocated")) {
             return List.of(new Hint(
                     "stop the process that uses the port on " + nodeOf(task) + ", or publish another port", ""));
@@ -414,18 +459,53 @@ final class TaskExplainer {
         }
         List<Hint> hints = new ArrayList<>();
         int exitCode = task.getStatus().getContainer().getExitCode();
-        if (error.contains("exec format")) {
+        if (isForOtherPlatform(task)) {
             hints.add(new Hint("use an image built for the platform of " + nodeOf(task), ""));
+        } else if (exitCode == KILLED && reportsOomKills(task)) {
+            hints.add(new Hint("it was killed (exit code 137), and its node saw no lack of memory", ""));
         } else if (exitCode == KILLED) {
             hints.add(new Hint(
                     "it was killed (exit code 137), possibly out of memory; raise its memory limit",
                     "docker service update --limit-memory SIZE " + service));
-        } else if (exitCode == NOT_EXECUTABLE || exitCode == NOT_FOUND) {
+        } else if (cannotRunCommand(task)) {
             hints.add(
                     new Hint("its command could not be run; check that it exists in the image and is executable", ""));
         }
-        hints.add(new Hint("check its logs", "docker service logs " + DisplayFormat.shellQuote(task.getId())));
+        hints.add(logsHint(task));
         return hints;
+    }
+
+    private static Hint logsHint(Task task) {
+        return new Hint("check its logs", "docker service logs " + DisplayFormat.shellQuote(task.getId()));
+    }
+
+    private Hint memoryHint(Task task, String service) {
+        long limit = task.getSpec().getResources().getLimits().getMemoryBytes();
+        return limit > 0
+                ? new Hint(
+                        "raise its memory limit of " + DisplayFormat.bytes(limit),
+                        "docker service update --limit-memory SIZE " + service)
+                : new Hint(
+                        "it has no memory limit, so " + nodeOf(task) + " ran out of memory; reserve what it needs",
+                        "docker service update --reserve-memory SIZE " + service);
+    }
+
+    private boolean reportsOomKills(Task task) {
+        Node node = state.nodes().get(task.getNodeId());
+        return node != null && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+    }
+
+    private static boolean isForOtherPlatform(Task task) {
+        return error(task).contains("exec format") && !error(task).contains(TaskErrors.UNHEALTHY);
+    }
+
+    /** A shell reports this by its exit code, and the runtime by an error. */
+    private static boolean cannotRunCommand(Task task) {
+        int exitCode = task.getStatus().getContainer().getExitCode();
+        return !error(task).contains(TaskErrors.UNHEALTHY)
+                && (exitCode == NOT_EXECUTABLE
+                        || exitCode == NOT_FOUND
+                        || EXEC_ERROR.matcher(error(task)).find());
     }
 
     /** Returns a hint about local volumes that remain on the previous task's node. */

@@ -2,6 +2,7 @@ package io.skep.control.explain;
 
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.volume.NamedMount;
@@ -11,6 +12,7 @@ import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
@@ -39,9 +41,38 @@ final class VolumeExplainer {
         }
         VolumeObstacle obstacle = volumes.obstacle();
         if (obstacle != null) {
-            return diagnosis(obstacle);
+            return withRejoinedOwners(diagnosis(obstacle), volumes);
         }
         return volumes.ownerId().isEmpty() ? withoutOwner(task, volumes) : onOwner(task, volumes);
+    }
+
+    /** Offers first the copy on a host that has left and joined again, which gave it a new node ID. */
+    private Diagnosis withRejoinedOwners(Diagnosis diagnosis, VolumePlacement volumes) {
+        List<Hint> hints = new ArrayList<>();
+        for (VolumeRecord volume : volumes.volumes()) {
+            if (volume.getKind() != VolumeRecord.Kind.PINNED
+                    || volume.getNodeId().isEmpty()
+                    || volume.hasHold()
+                    || isReady(state.nodes().get(volume.getNodeId()))) {
+                continue;
+            }
+            Node owner = state.nodes().get(volume.getNodeId());
+            String name = owner == null ? volume.getNodeName() : DisplayFormat.name(owner);
+            visible.nodes().values().stream()
+                    .filter(node -> isReady(node) && DisplayFormat.name(node).equals(name))
+                    .forEach(node -> hints.add(new Hint(
+                            "a node named " + name + " has joined again; if it is the same host, use its copy",
+                            "skep volume adopt " + volume.getName() + " --node " + node.getId())));
+        }
+        boolean rejoined = !hints.isEmpty();
+        diagnosis.hints().stream()
+                .filter(hint -> !rejoined || !hint.command().startsWith("skep volume adopt "))
+                .forEach(hints::add);
+        return new Diagnosis(diagnosis.text(), diagnosis.rejections(), hints);
+    }
+
+    private static boolean isReady(@Nullable Node node) {
+        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
     }
 
     private Diagnosis onOwner(Task task, VolumePlacement volumes) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise. A local time that daylight saving repeats occurs the first time, and the times that it skips occur once,
  * at the change. A schedule for all hours of the day instead follows elapsed time, so that it keeps its interval.
  */
-public final class CronSchedule {
+public final class CronSchedule implements Timetable {
     private static final int LENGTH_MAX = 512;
     private static final long ALL_HOURS = (1L << 24) - 1;
     private static final Map<String, String> SHORTHANDS = Map.of(
@@ -47,10 +47,12 @@ public final class CronSchedule {
         seconds = CronField.SECOND.parse(fields[0]);
         minutes = CronField.MINUTE.parse(fields[1]);
         hours = CronField.HOUR.parse(fields[2]);
-        daysOfMonth = CronField.DAY_OF_MONTH.parse(fields[3]);
+        String dayOfMonth = fields[3].equals("?") ? "*" : fields[3];
+        String dayOfWeek = fields[5].equals("?") ? "*" : fields[5];
+        daysOfMonth = CronField.DAY_OF_MONTH.parse(dayOfMonth);
         months = CronField.MONTH.parse(fields[4]);
-        daysOfWeek = CronField.DAY_OF_WEEK.parse(fields[5]);
-        eitherDay = !fields[3].startsWith("*") && !fields[5].startsWith("*");
+        daysOfWeek = CronField.DAY_OF_WEEK.parse(dayOfWeek);
+        eitherDay = !dayOfMonth.startsWith("*") && !dayOfWeek.startsWith("*");
         rules = zone.getRules();
     }
 
@@ -65,7 +67,8 @@ public final class CronSchedule {
         }
         String text = expression.strip().toLowerCase(Locale.ROOT);
         if (text.startsWith("@") && !SHORTHANDS.containsKey(text)) {
-            throw new IllegalArgumentException("expected @hourly, @daily, @weekly, @monthly or @yearly");
+            throw new IllegalArgumentException(
+                    "expected @hourly, @daily, @weekly, @monthly or @yearly, or @every DURATION");
         }
         text = SHORTHANDS.getOrDefault(text, text);
         int count = text.split("\\s+", -1).length;
@@ -88,7 +91,7 @@ public final class CronSchedule {
                         .anyMatch(month -> has(months, month.getValue()) && firstDay <= month.maxLength());
     }
 
-    /** Returns the first scheduled instant after a time. */
+    @Override
     public Instant next(Instant after) {
         Instant start = after.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
         while (true) {
@@ -110,7 +113,8 @@ public final class CronSchedule {
         }
     }
 
-    /** Returns the last scheduled instant that is not after a time. Bisects, so that no missed time is visited. */
+    /** Bisects, so that no missed time is visited. */
+    @Override
     public Instant latest(Instant time) {
         long high = time.getEpochSecond();
         long low = high - 1;

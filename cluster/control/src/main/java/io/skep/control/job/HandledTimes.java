@@ -18,10 +18,10 @@ public final class HandledTimes {
     private static final int RANGES_MAX = 8;
     private static final long CLOCK_TRUSTED_SECONDS = Duration.ofDays(1).toSeconds();
 
-    private final CronSchedule cron;
+    private final Timetable cron;
     private final List<TimeRange> ranges;
 
-    public HandledTimes(CronSchedule cron, List<TimeRange> ranges) {
+    public HandledTimes(Timetable cron, List<TimeRange> ranges) {
         this.cron = cron;
         this.ranges = ranges;
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param history the number of runs that are kept
  */
 public record JobSchedule(
-        String expression, String timeZone, CronSchedule cron, Overlap overlap, Duration timeout, int history) {
+        String expression, String timeZone, Timetable cron, Overlap overlap, Duration timeout, int history) {
     public static final String LABEL = "io.skep.schedule";
     public static final String TIME_ZONE = LABEL + ".timezone";
     public static final String OVERLAP = LABEL + ".overlap";
@@ -76,7 +76,7 @@ public record JobSchedule(
         return new JobSchedule(
                 String.join(" ", expression.strip().split("\\s+", -1)),
                 timeZone,
-                read(labels, LABEL, "", text -> CronSchedule.parse(text, zone)),
+                read(labels, LABEL, "", text -> Timetable.parse(text, zone)),
                 read(labels, OVERLAP, "skip", JobSchedule::overlap),
                 read(labels, TIMEOUT, "0", DurationText::parse),
                 read(labels, HISTORY, "10", JobSchedule::history));
@@ -92,6 +92,19 @@ public record JobSchedule(
         } catch (CommandException e) {
             return null;
         }
+    }
+
+    /** Returns whether a spec's schedule has {@code @every} or {@code ?}, which feature level 4 cannot read. */
+    public static boolean hasExtendedSyntax(ServiceSpec spec) {
+        String expression = spec.getAnnotations().getLabelsOrDefault(LABEL, "");
+        return IntervalSchedule.matches(expression) || expression.contains("?");
+    }
+
+    /** Returns whether a scheduled job starts no runs, because it is scaled to 0. */
+    public static boolean isSuspended(Service job) {
+        return job.hasSchedule()
+                && job.getSpec().hasReplicatedJob()
+                && job.getSpec().getReplicatedJob().getTotalCompletions() == 0;
     }
 
     /** Returns whether two specs have the same schedule labels. */

@@ -1,5 +1,7 @@
 package io.skep.control.model;
 
+import io.skep.common.ByteSizes;
+import io.skep.common.ShellWords;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -7,12 +9,9 @@ import io.skep.wire.TaskSpec;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Duration;
-import java.util.regex.Pattern;
 
 /** Formats names, quantities and shell arguments for messages. */
 public final class DisplayFormat {
-    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
-    private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
     private static final long NANOS_PER_CPU = 1_000_000_000L;
 
     private DisplayFormat() {}
@@ -43,13 +42,7 @@ public final class DisplayFormat {
     }
 
     public static String bytes(long bytes) {
-        int unit = 0;
-        BigDecimal value = BigDecimal.valueOf(Math.max(0, bytes));
-        while (unit < UNITS.length - 1 && value.compareTo(BigDecimal.valueOf(1024)) >= 0) {
-            value = value.divide(BigDecimal.valueOf(1024));
-            unit++;
-        }
-        return plain(value, 1) + " " + UNITS[unit];
+        return ByteSizes.format(bytes);
     }
 
     public static String cpus(long nanoCpus) {
@@ -76,6 +69,6 @@ public final class DisplayFormat {
 
     /** Returns a word for a shell, in quotes where it needs them. */
     public static String shellQuote(String word) {
-        return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+        return ShellWords.quote(word);
     }
 }

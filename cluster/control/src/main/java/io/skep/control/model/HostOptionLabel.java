@@ -2,6 +2,7 @@ package io.skep.control.model;
 
 import io.skep.common.ByteSizes;
 import io.skep.common.CdiNames;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.HostOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,12 +21,16 @@ public enum HostOptionLabel {
     SECURITY_OPT("security-opt", HostOptions.SECURITY_OPT_FIELD_NUMBER),
     GROUP_ADD("group-add", HostOptions.GROUP_ADD_FIELD_NUMBER),
     PID("pid", HostOptions.PID_FIELD_NUMBER),
-    IPC("ipc", HostOptions.IPC_FIELD_NUMBER);
+    IPC("ipc", HostOptions.IPC_FIELD_NUMBER),
+    PORTS("ports", HostOptions.BOUND_PORTS_FIELD_NUMBER),
+    NETWORK_MODE("network-mode", HostOptions.NETWORK_SERVICE_FIELD_NUMBER),
+    ADDRESSES("addresses", HostOptions.FIXED_ADDRESSES_FIELD_NUMBER);
 
     /** The GPU count that stands for all of a node's GPUs. */
     public static final int ALL_GPUS = -1;
 
     private static final int ENTRIES_MAX = 64;
+    private static final int PORTS_MAX = 1024;
     private static final int ENTRY_LENGTH_MAX = 512;
 
     /** The names that udev creates contain colons, so only one before a slash or the permissions separates. */
@@ -48,7 +53,17 @@ public enum HostOptionLabel {
     }
 
     public boolean isSetIn(HostOptions options) {
-        return options.getAllFields().containsKey(HostOptions.getDescriptor().findFieldByNumber(fieldNumber));
+        return (this == NETWORK_MODE && options.getNoNetwork())
+                || options.getAllFields()
+                        .containsKey(HostOptions.getDescriptor().findFieldByNumber(fieldNumber));
+    }
+
+    /** Returns the feature level that introduced the label. */
+    public int level() {
+        return switch (this) {
+            case DEVICES, GPUS, PRIVILEGED, SHM_SIZE, SECURITY_OPT, GROUP_ADD, PID, IPC -> FeatureLevel.VOLUMES;
+            case PORTS, NETWORK_MODE, ADDRESSES -> FeatureLevel.APPLICATIONS;
+        };
     }
 
     /**
@@ -92,11 +107,20 @@ public enum HostOptionLabel {
                                 + " namespace");
                 options.setIpc(word);
             }
+            case PORTS ->
+                entries(value, PORTS_MAX).forEach(entry -> options.addBoundPorts(NetworkOptionSyntax.port(entry)));
+            case NETWORK_MODE -> options.mergeFrom(NetworkOptionSyntax.networkMode(value));
+            case ADDRESSES ->
+                entries(value).forEach(entry -> options.addFixedAddresses(NetworkOptionSyntax.fixedAddress(entry)));
         }
         return options.build();
     }
 
     private static List<String> entries(String value) {
+        return entries(value, ENTRIES_MAX);
+    }
+
+    private static List<String> entries(String value, int countMax) {
         List<String> entries = new ArrayList<>();
         for (String part : value.split(",", -1)) {
             String entry = part.strip();
@@ -104,7 +128,7 @@ public enum HostOptionLabel {
             if (!entry.isEmpty() && !entries.contains(entry)) {
                 entries.add(entry);
             }
-            require(entries.size() <= ENTRIES_MAX, "the list exceeds " + ENTRIES_MAX + " entries");
+            require(entries.size() <= countMax, "the list exceeds " + countMax + " entries");
         }
         return entries;
     }

@@ -1,7 +1,9 @@
 package io.skep.control.model;
 
+import io.skep.common.files.ShippedFiles;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.HostOptions;
+import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDevices;
 import io.skep.wire.TaskSpec;
@@ -12,16 +14,45 @@ import java.util.List;
 public final class HostOptionSupport {
     private HostOptionSupport() {}
 
-    /** Returns whether the node understands the task's options and has its devices. */
+    /** Returns whether the node understands the task's options and shipped files, and has its devices. */
     public static boolean fits(TaskSpec spec, Node node) {
         HostOptions options = spec.getContainer().getHostOptions();
-        return !spec.getContainer().hasHostOptions() || (understands(options, node) && hasDevices(options, node));
+        return (!spec.getContainer().hasHostOptions() || (understands(options, node) && hasDevices(options, node)))
+                && (hasLevel(node, FeatureLevel.APPLICATIONS) || !shipsFiles(spec));
+    }
+
+    private static boolean hasLevel(Node node, int level) {
+        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= level;
     }
 
     /** Docker Engines and older Skep nodes would run the task without the options. */
     public static boolean understands(HostOptions options, Node node) {
-        return options.equals(HostOptions.getDefaultInstance())
-                || (NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.VOLUMES);
+        int level = level(options);
+        return level == 0 || hasLevel(node, level);
+    }
+
+    /** Returns the feature level that a node needs for the options, or 0 if a Docker Engine can run the task. */
+    public static int level(HostOptions options) {
+        if (options.getBoundPortsCount() > 0
+                || options.getNoNetwork()
+                || !options.getNetworkService().isEmpty()) {
+            return FeatureLevel.APPLICATIONS;
+        }
+        // The leader allocates fixed addresses like any other.
+        HostOptions onNode = options.getFixedAddressesCount() == 0
+                ? options
+                : options.toBuilder().clearFixedAddresses().build();
+        return onNode.equals(HostOptions.getDefaultInstance()) ? 0 : FeatureLevel.VOLUMES;
+    }
+
+    /** Returns whether a mount of the task names a tree of shipped files. */
+    public static boolean shipsFiles(TaskSpec spec) {
+        for (Mount mount : spec.getContainer().getMountsList()) {
+            if (mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     public static boolean hasDevices(HostOptions options, Node node) {

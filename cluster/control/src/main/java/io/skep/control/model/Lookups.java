@@ -110,7 +110,13 @@ public final class Lookups {
                 return "config " + reference.getConfigName();
             }
         }
-        return hasIngressPorts(spec.getEndpoint()) && ingress(state) == null ? "network ingress" : null;
+        return needsIngress(spec) && ingress(state) == null ? "network ingress" : null;
+    }
+
+    /** Returns whether a service has ingress ports or {@link BoundPorts}. */
+    public static boolean needsIngress(ServiceSpec spec) {
+        return hasIngressPorts(spec.getEndpoint())
+                || !BoundPorts.of(spec.getTask()).isEmpty();
     }
 
     /** Returns whether ports are published through the routing mesh. */

@@ -3,6 +3,7 @@ package io.skep.control.model;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Transaction;
+import io.skep.wire.VolumeSurvey;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -36,4 +37,7 @@ public interface Loop {
     /** Returns the deadline for this loop's next turn, or null if it only reacts to events. */
     @Nullable
     Instant nextWake();
+
+    /** Provides what the nodes reported for a command of this step, for the loop's next turn. */
+    default void surveyed(VolumeSurvey survey) {}
 }

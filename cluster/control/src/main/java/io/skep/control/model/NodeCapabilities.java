@@ -1,8 +1,10 @@
 package io.skep.control.model;
 
+import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
+import io.skep.wire.NodeRole;
 
 /** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
 public final class NodeCapabilities {
@@ -14,6 +16,16 @@ public final class NodeCapabilities {
     /** Returns whether a node runs Skep. */
     public static boolean isSkep(Node node) {
         return node.getDescription().getEngine().containsLabels(LABEL);
+    }
+
+    /**
+     * Returns whether all managers understand a level. This gates the fields that the leader writes of its own accord,
+     * which raise no level: a manager that is older and joins later must be able to ignore them.
+     */
+    public static boolean managersSupport(ClusterState state, int level) {
+        return FeatureLevel.inUse(state) >= level
+                || state.nodes().values().stream()
+                        .allMatch(node -> node.getRole() != NodeRole.MANAGER || featureLevel(node) >= level);
     }
 
     /** Returns the feature level of a Skep node. One that reports none has that of its release. */

@@ -1,15 +1,21 @@
 package io.skep.control.model;
 
+import io.skep.common.NodeCondition;
 import io.skep.store.Event;
 import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Node queries shared by commands and control loops. */
 public final class Nodes {
     /** Engine label that the leader adds to a node that cannot run containers; its value is the reason. */
     public static final String WITHOUT_EXECUTOR_LABEL = "io.skep.without-executor";
+
+    private static final Set<String> BLOCKING_CONDITIONS =
+            Set.of(NodeCondition.Type.RUNTIME_UNAVAILABLE.id(), NodeCondition.Type.DISK_UNWRITABLE.id());
 
     private Nodes() {}
 
@@ -22,7 +28,23 @@ public final class Nodes {
     public static boolean isAvailable(@Nullable Node node) {
         return node != null
                 && node.getStatus().getState() == NodeStatus.State.READY
-                && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE;
+                && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
+                && blockingCondition(node) == null;
+    }
+
+    /** Returns the condition with which a node says that it cannot start tasks, or null. */
+    public static @Nullable NodeConditionReport blockingCondition(Node node) {
+        for (NodeConditionReport condition : node.getDescription().getConditionsList()) {
+            if (isBlocking(condition.getType())) {
+                return condition;
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether a type of condition keeps new tasks off its node. */
+    public static boolean isBlocking(String conditionType) {
+        return BLOCKING_CONDITIONS.contains(conditionType);
     }
 
     /** Returns whether the change may alter which tasks the node can or must have; most changes of nodes do not. */
@@ -34,6 +56,8 @@ public final class Nodes {
                 || before.getRole() != after.getRole()
                 || before.getStatus().getState() != after.getStatus().getState()
                 || !before.getStatus().getAddr().equals(after.getStatus().getAddr())
+                || before.getStatus().getMissingFromGossip()
+                        != after.getStatus().getMissingFromGossip()
                 || !before.getSpec().equals(after.getSpec())
                 || !before.getDescription().equals(after.getDescription());
     }

@@ -56,8 +56,8 @@ public final class TaskStates {
     }
 
     /**
-     * Returns whether an assigned task must leave its node. On a drained node it may wait for its volume's move or for
-     * its replacement.
+     * Returns whether an assigned task must leave its node. On a drained node it may wait for its replacement, or for
+     * the move of a volume of any task in its network namespace.
      */
     public static boolean isEvicted(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
@@ -67,7 +67,8 @@ public final class TaskStates {
         return node == null
                 || node.getStatus().getState() == NodeStatus.State.DOWN
                 || (!outlastsDrain(task)
-                        && task.getVolumeClaimsList().stream()
+                        && NetworkModes.inNamespace(state, task).stream()
+                                .flatMap(member -> member.getVolumeClaimsList().stream())
                                 .map(claim -> state.volumes().get(claim.getName()))
                                 .noneMatch(volume -> volume != null && keepsTasksDespiteDrain(volume)));
     }

@@ -33,10 +33,13 @@ import java.util.Set;
  * <p>A scheduled job gets its iterations from {@link ScheduleSupervisor}, and has no current tasks between its runs.
  */
 public final class JobOrchestrator extends Orchestrator {
+    private final long slotsMax;
+
     private final Set<String> globalJobs = new LinkedHashSet<>();
 
-    public JobOrchestrator(ClusterState state, Slots slots, RestartSupervisor restarts) {
+    public JobOrchestrator(ClusterState state, Slots slots, RestartSupervisor restarts, long slotsMax) {
         super(state, slots, restarts);
+        this.slotsMax = slotsMax;
         for (Service service : state.services().values()) {
             trackGlobalJob(service);
         }
@@ -138,7 +141,9 @@ public final class JobOrchestrator extends Orchestrator {
                 running += isInProgress(current) ? 1 : 0;
             }
         }
-        long missing = Math.min(job.getMaxConcurrent() - running, job.getTotalCompletions() - used.size());
+        long missing = job.getTotalCompletions() > slotsMax
+                ? 0
+                : Math.min(job.getMaxConcurrent() - running, job.getTotalCompletions() - used.size());
         long number = 0;
         for (long i = 0; i < missing; i++) {
             while (used.contains(number)) {

@@ -63,10 +63,13 @@ public final class ReplicatedOrchestrator extends Orchestrator {
     }
 
     private final Updater updater;
+    private final long slotsMax;
     private final Map<String, ScaleOperation> unfinished = new HashMap<>();
 
-    public ReplicatedOrchestrator(ClusterState state, Slots slots, RestartSupervisor restarts, Updater updater) {
+    public ReplicatedOrchestrator(
+            ClusterState state, Slots slots, RestartSupervisor restarts, Updater updater, long slotsMax) {
         super(state, slots, restarts);
+        this.slotsMax = slotsMax;
         this.updater = updater;
         resume(state);
     }
@@ -149,7 +152,7 @@ public final class ReplicatedOrchestrator extends Orchestrator {
                 resize.surplus.add(slot.key());
             }
         }
-        resize.missing = resize.replicas - kept.size();
+        resize.missing = resize.replicas > slotsMax ? 0 : resize.replicas - kept.size();
         List<SlotKey> toUpdate =
                 kept.stream().filter(slot -> !slot.plain()).map(Slot::key).toList();
         updater.update(state, now, service, toUpdate);

@@ -99,7 +99,13 @@ public final class ScheduleSupervisor implements Loop {
                 enforceTimeout(changed, run, schedule.timeout(), now);
             }
         }
-        scheduled.put(job.getId(), fireIfDue(transaction.state(), now, changed, schedule));
+        if (JobSchedule.isSuspended(job)) {
+            // Without handled times, the times that pass meanwhile do not count as missed when it resumes.
+            changed.getScheduleBuilder().clearHandled().clearQueued();
+            scheduled.put(job.getId(), schedule.cron().next(wallClock));
+        } else {
+            scheduled.put(job.getId(), fireIfDue(transaction.state(), now, changed, schedule));
+        }
         if (changed.getSchedule().hasQueued() && JobRuns.inProgress(changed.getSchedule()) == null) {
             JobRuns.start(changed, changed.getSchedule().getQueued(), now);
             changed.getScheduleBuilder().clearQueued();

@@ -3,6 +3,7 @@ package io.skep.control.orchestrator;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -14,7 +15,6 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Handover;
 import io.skep.wire.Node;
-import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
@@ -61,6 +61,7 @@ public final class StartFirstDrainer implements Loop {
     public static boolean applies(ClusterState state, Service service, Task task) {
         return service.getSpec().hasReplicated()
                 && service.getSpec().getUpdate().getOrder() == UpdateConfig.UpdateOrder.START_FIRST
+                && !NetworkModes.requiresStopFirst(state, service)
                 && TaskStates.isServing(task)
                 && TaskStates.isReplacedWhenEvicted(task)
                 // Such a replacement would wait for this task to stop, or for the volume to move.
@@ -75,10 +76,7 @@ public final class StartFirstDrainer implements Loop {
      * that joins later ignores the mark, and stops the task if it becomes the leader.
      */
     private static boolean managersSupportHandover(ClusterState state) {
-        return FeatureLevel.inUse(state) >= FeatureLevel.VOLUMES
-                || state.nodes().values().stream()
-                        .allMatch(node -> node.getRole() != NodeRole.MANAGER
-                                || NodeCapabilities.featureLevel(node) >= FeatureLevel.VOLUMES);
+        return NodeCapabilities.managersSupport(state, FeatureLevel.VOLUMES);
     }
 
     private static boolean isDrained(@Nullable Node node) {

@@ -4,6 +4,7 @@ import io.skep.control.model.Constraints;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -566,10 +567,28 @@ public final class Updater implements Loop {
                 if (key != null && (lost || !updated.containsKey(id)) && hasOnlyOutdated(transaction.state(), key)) {
                     // The task predates this update, or was lost with its node: the slot has not had its attempt yet.
                     toDo.add(key);
-                } else if (key != null) {
+                } else if (key != null && !(task != null && followReplacement(transaction.state(), key, task))) {
                     done(now, key, id);
                 }
             }
+        }
+
+        /** A companion that was replaced with its provider has not been tried yet, so its replacement is watched. */
+        private boolean followReplacement(ClusterState state, SlotKey key, Task task) {
+            Service service = state.services().get(key.serviceId());
+            if (service == null
+                    || task.getNetworkTaskId().isEmpty()
+                    || isRunnable(task)
+                    || TaskStates.terminatedOnItsOwn(task)) {
+                return false;
+            }
+            Task next = upToDate(state, service, slots.tasks(state, key));
+            if (next == null || next.getStatus().getState() == TaskState.RUNNING) {
+                return false;
+            }
+            updated.put(next.getId(), Instant.MAX);
+            inHand.put(next.getId(), key);
+            return true;
         }
 
         private boolean hasOnlyOutdated(ClusterState state, SlotKey key) {
@@ -597,8 +616,9 @@ public final class Updater implements Loop {
             Service current = markUpdating(transaction, now, service);
             List<Task> runnable = tasks.stream().filter(Updater::isRunnable).toList();
             Task kept = upToDate(state, service, runnable);
+            boolean stopFirst = order != UpdateOrder.START_FIRST || NetworkModes.requiresStopFirst(state, service);
             if (kept == null) {
-                boolean stopFirst = order != UpdateOrder.START_FIRST;
+
                 // Of what earlier updates left half done, one serves until the new task does.
                 stopOthers(transaction, runnable, stopFirst ? null : best(runnable));
                 Task made =
@@ -608,7 +628,7 @@ public final class Updater implements Loop {
                 return;
             }
             boolean runs = kept.getStatus().getState() == TaskState.RUNNING;
-            if (runs || order != UpdateOrder.START_FIRST) {
+            if (runs || stopFirst) {
                 stopOthers(transaction, runnable, kept);
             }
             if (runs) {

@@ -2,6 +2,7 @@ package io.skep.control.rotation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.skep.common.Digests;
 import io.skep.control.model.DisplayFormat;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -85,6 +86,20 @@ public record DataVersion(
 
     public boolean isRolling() {
         return info.getRotation().getState() == Rotation.State.ROLLING;
+    }
+
+    /** Returns whether a rotation replaced the content that was deployed with this one. */
+    public boolean isRotated() {
+        return !info.getDeployedDigest().isEmpty();
+    }
+
+    /** Returns the digest of the content that this object was created or last deployed with. */
+    ByteString deployedDigest() {
+        return isRotated() ? info.getDeployedDigest() : digest(data);
+    }
+
+    static ByteString digest(ByteString content) {
+        return ByteString.copyFrom(Digests.sha256().digest(content.toByteArray()));
     }
 
     /** Returns the current version of the same name. */
@@ -171,11 +186,15 @@ public record DataVersion(
     /** Makes this version the current one in place of another, which may be the same. */
     void supersede(Transaction transaction, DataVersion current, Rotation rotation) {
         if (!current.id.equals(id)) {
-            current.with(VersionInfo.newBuilder().setNumber(current.number()).setSuperseded(true))
+            current.with(VersionInfo.newBuilder()
+                            .setNumber(current.number())
+                            .setDeployedDigest(current.info.getDeployedDigest())
+                            .setSuperseded(true))
                     .put(transaction);
         }
         with(VersionInfo.newBuilder()
                         .setNumber(number())
+                        .setDeployedDigest(info.getDeployedDigest())
                         .setLastNumber(Math.max(number(), current.lastNumber()))
                         .setRotation(rotation))
                 .put(transaction);

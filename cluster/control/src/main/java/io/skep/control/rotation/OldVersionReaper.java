@@ -1,11 +1,14 @@
 package io.skep.control.rotation;
 
+import io.skep.common.StackRecords;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Annotations;
+import io.skep.wire.Config;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.time.Instant;
@@ -18,16 +21,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes a superseded version of a secret or config when no service spec, previous spec, live task or running rotation
- * needs it. The current version is never removed.
+ * Removes a superseded version of a secret or config when no service spec, previous spec, live task, running rotation
+ * or rollback record of its stack needs it. The current version is never removed.
  *
  * <p>For each old version it remembers one object that needs it, and searches again only when that one lets go.
  */
 public final class OldVersionReaper implements Loop {
+    private static final String STACK_LABEL = "com.docker.stack.namespace";
+
     private record OldVersion(DataKind kind, String id) {}
 
     private final SequencedSet<OldVersion> toCheck = new LinkedHashSet<>();
-    /** By the ID of the service, task or current version that needs them. */
+    /** By the ID of the service, task, record or current version that needs them. */
     private final Map<String, Set<OldVersion>> held = new HashMap<>();
 
     public OldVersionReaper(ClusterState state) {
@@ -86,7 +91,19 @@ public final class OldVersionReaper implements Loop {
                 return task.getId();
             }
         }
+        for (Config config : state.configs().values()) {
+            if (isKeptBy(config.getSpec().getAnnotations(), version)) {
+                return config.getId();
+            }
+        }
         return null;
+    }
+
+    private static boolean isKeptBy(Annotations record, DataVersion version) {
+        String stack = version.annotations().getLabelsOrDefault(STACK_LABEL, "");
+        return record.getLabelsOrDefault(StackRecords.KEPT_VERSIONS, "").contains(version.id())
+                && StackRecords.isRecord(record.getName())
+                && stack.equals(record.getLabelsOrDefault(STACK_LABEL, ""));
     }
 
     private static boolean isLive(Task task) {

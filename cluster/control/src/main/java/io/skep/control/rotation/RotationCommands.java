@@ -1,5 +1,7 @@
 package io.skep.control.rotation;
 
+import com.google.protobuf.ByteString;
+import io.skep.common.StackRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -20,6 +22,7 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the command that makes a version of a secret or config current and starts its rollout. */
@@ -47,17 +50,26 @@ public final class RotationCommands {
     }
 
     /** Returns whether a request would replace the current version. */
-    public static boolean changesVersion(ClusterState state, RotateData request) {
-        DataVersion current = current(state, request);
-        return current != null && !request.getDryRun() && !hasContent(current, request, templating(current, request));
+    public static boolean changesVersion(ClusterState state, RotateData given) {
+        DataVersion current = current(state, given);
+        if (current == null || given.getDryRun()) {
+            return false;
+        }
+        RotateData request = withContent(state, current, given);
+        return !hasContent(current, request, templating(current, request));
     }
 
-    public CommandResult rotate(Transaction transaction, Instant now, RotateData request) {
+    public CommandResult rotate(Transaction transaction, Instant now, RotateData given) {
         ClusterState state = transaction.state();
-        DataVersion current = current(state, request);
+        DataVersion current = current(state, given);
         if (current == null) {
-            throw new CommandException(Code.NOT_FOUND, kind(request) + " " + id(request) + " not found");
+            throw new CommandException(Code.NOT_FOUND, kind(given) + " " + id(given) + " not found");
         }
+        if (current.kind() == DataKind.CONFIG && StackRecords.isRecord(current.name())) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT, current + " is a stack's rollback record, whose content cannot change");
+        }
+        RotateData request = withContent(state, current, given);
         current.kind().requireSize(request.getData());
         Duration timeout = request.hasTimeout() ? ProtoTimes.duration(request.getTimeout()) : TIMEOUT_DEFAULT;
         if (!timeout.isPositive()) {
@@ -93,6 +105,9 @@ public final class RotationCommands {
                         VersionInfo.newBuilder()
                                 .setNumber(current.lastNumber() + 1)
                                 .build());
+        if (!request.getRestore()) {
+            next = next.with(next.info().toBuilder().setDeployedDigest(deployedDigest(current, request)));
+        }
         Rotation.Builder rotation = Rotation.newBuilder();
         if (request.getUpdateServices()) {
             updateServices(transaction, current.services(state), next, rotation);
@@ -106,8 +121,38 @@ public final class RotationCommands {
         }
         if (!unchanged || rotation.getServicesCount() > 0) {
             next.supersede(transaction, current, rotation.build());
+        } else if (!next.info().equals(current.info())) {
+            next.put(transaction);
         }
         return CommandResults.ofId(next.id());
+    }
+
+    /** Turns a request that means an existing version into one with that version's content. */
+    private static RotateData withContent(ClusterState state, DataVersion current, RotateData request) {
+        if (request.getRestore()) {
+            DataVersion named = Objects.requireNonNull(kind(request).get(state, id(request)));
+            return request.toBuilder()
+                    .setData(named.data())
+                    .setTemplating(named.templating())
+                    .build();
+        }
+        boolean keepsRotated = request.getFromStack()
+                && isDeployed(current, request)
+                && templating(current, request).equals(current.templating());
+        return keepsRotated
+                ? request.toBuilder().setRestore(true).setData(current.data()).build()
+                : request;
+    }
+
+    private static boolean isDeployed(DataVersion current, RotateData request) {
+        return MessageDigest.isEqual(
+                current.deployedDigest().toByteArray(),
+                DataVersion.digest(request.getData()).toByteArray());
+    }
+
+    /** Returns the digest that the next version remembers; none if it has the deployed content itself. */
+    private static ByteString deployedDigest(DataVersion current, RotateData request) {
+        return request.getFromStack() || isDeployed(current, request) ? ByteString.EMPTY : current.deployedDigest();
     }
 
     private static Driver templating(DataVersion current, RotateData request) {

@@ -32,7 +32,7 @@ final class GroupPlacement {
 
     private record Candidate(NodeLoad load, int failures, int ofService, long order) {
         static final Comparator<Candidate> BEST_FIRST = Comparator.comparingInt(Candidate::failures)
-                .thenComparing(candidate -> candidate.load().isLowOnDisk())
+                .thenComparing(candidate -> candidate.load().isRankedLast())
                 .thenComparingInt(Candidate::ofService)
                 .thenComparingLong(Candidate::order)
                 .thenComparing(candidate -> candidate.load().nodeId());
@@ -200,7 +200,7 @@ final class GroupPlacement {
                 }
                 NodeLoad load = branch.nodes.at(position);
                 suspend(load, branch);
-                if (load.isLowOnDisk()) {
+                if (load.isRankedLast()) {
                     offer(load);
                 } else if (filters.admits(load, 0)) {
                     return load;

@@ -1,42 +1,74 @@
 package io.skep.control.scheduler;
 
+import io.skep.control.bind.BindPlacement;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
+import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the scheduler's filters to one node, without scheduling anything. */
 public final class NodeFit {
-    private NodeFit() {}
+    private final ClusterState state;
+    private final NodeLoad load;
+    private final List<Task> placed;
+
+    /** @param leaving the node's tasks whose resources count as free */
+    NodeFit(ClusterState state, Node node, Predicate<Task> leaving) {
+        this.state = state;
+        this.load = new NodeLoad(node.getId(), 0, 0);
+        this.placed = new ArrayList<>(state.tasksOfNode(node.getId()));
+        load.setNode(node, 0);
+        placed.removeIf(leaving.or(TaskStates::isTerminal));
+        placed.forEach(load::add);
+    }
 
     /** Returns why a node could not run all of these tasks in addition to its own, or null if it could. */
     public static @Nullable String rejection(ClusterState state, List<Task> tasks, Node node) {
-        NodeLoad load = new NodeLoad(node.getId(), 0, 0);
-        load.setNode(node, 0);
-        List<Task> placed = new ArrayList<>(state.tasksOfNode(node.getId()));
-        placed.removeIf(TaskStates::isTerminal);
-        placed.forEach(load::add);
+        NodeFit fit = new NodeFit(state, node, _ -> false);
         for (Task task : tasks) {
-            long ofService = placed.stream()
-                    .filter(other -> other.getServiceId().equals(task.getServiceId()) && TaskStates.isDesired(other))
-                    .count();
-            NodeFilter filter = NodeFilters.of(task).rejection(load, (int) ofService);
-            if (filter != null) {
-                return "it cannot run task " + DisplayFormat.name(task) + " (" + filter.explain(1) + ")";
+            String reason = fit.add(task);
+            if (reason != null) {
+                return "it cannot run task " + DisplayFormat.name(task) + " (" + reason + ")";
             }
-            List<GenericResource> claimed =
-                    load.claim(task.getSpec().getResources().getReservations());
-            load.add(task.toBuilder()
-                    .clearAssignedGenericResources()
-                    .addAllAssignedGenericResources(claimed == null ? List.of() : claimed)
-                    .build());
-            placed.add(task);
         }
+        return null;
+    }
+
+    /** Counts a task as running on the node and returns null, or returns why it does not fit. */
+    @Nullable
+    String add(Task task) {
+        long ofService = placed.stream()
+                .filter(other -> other.getServiceId().equals(task.getServiceId()) && TaskStates.isDesired(other))
+                .count();
+        NodeFilter filter = NodeFilters.of(task).rejection(load, (int) ofService);
+        if (filter != null) {
+            return filter.explain(1);
+        }
+        Node node = load.node();
+        String byBinds = node == null ? null : new BindPlacement(state, task).rejection(node);
+        if (byBinds != null) {
+            return byBinds;
+        }
+        Service provider = NetworkModes.provider(state, task.getSpec());
+        if (provider != null
+                && provider.getSpec().hasGlobal()
+                && NetworkModes.liveTaskOn(state, provider, load.nodeId()) == null) {
+            return "service " + DisplayFormat.serviceName(provider) + " has no task there";
+        }
+        List<GenericResource> claimed = load.claim(task.getSpec().getResources().getReservations());
+        load.add(task.toBuilder()
+                .clearAssignedGenericResources()
+                .addAllAssignedGenericResources(claimed == null ? List.of() : claimed)
+                .build());
+        placed.add(task);
         return null;
     }
 }

@@ -34,7 +34,7 @@ public final class NodeLoad {
     private int slot;
     private @Nullable Node node;
     private boolean available;
-    private boolean lowOnDisk;
+    private boolean rankedLast;
     private long nodeChangedAt;
     private int active;
     private int tasks;
@@ -101,9 +101,10 @@ public final class NodeLoad {
         this.node = newNode;
         this.nodeChangedAt = change;
         this.available = Nodes.isAvailable(newNode);
-        this.lowOnDisk = newNode != null
-                && newNode.getDescription().getConditionsList().stream()
-                        .anyMatch(condition -> DISK_CONDITIONS.contains(condition.getType()));
+        this.rankedLast = newNode != null
+                && (newNode.getStatus().getMissingFromGossip()
+                        || newNode.getDescription().getConditionsList().stream()
+                                .anyMatch(condition -> DISK_CONDITIONS.contains(condition.getType())));
         freeNanoCpus += totalResources().getNanoCpus() - before.getNanoCpus();
         freeMemoryBytes += totalResources().getMemoryBytes() - before.getMemoryBytes();
     }
@@ -113,9 +114,9 @@ public final class NodeLoad {
         return available;
     }
 
-    /** Returns whether the node reports a full or nearly full disk. */
-    boolean isLowOnDisk() {
-        return lowOnDisk;
+    /** Returns whether the node reports a full or nearly full disk, or is missing from gossip. */
+    boolean isRankedLast() {
+        return rankedLast;
     }
 
     /** Returns the number of the change that last changed the node itself. */

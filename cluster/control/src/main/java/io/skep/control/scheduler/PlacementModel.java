@@ -124,17 +124,17 @@ public final class PlacementModel {
             return gain;
         }
 
-        /** Returns whether a node can take another task. One that is low on disk space takes none. */
+        /** Returns whether a node can take another task. One that is ranked last takes none. */
         public boolean accepts(String nodeId) {
             NodeLoad load = load(nodeId);
-            return !load.isLowOnDisk() && filters.rejection(load, onNode.getOrDefault(nodeId, 0)) == null;
+            return !load.isRankedLast() && filters.rejection(load, onNode.getOrDefault(nodeId, 0)) == null;
         }
 
         /** Returns the node of each branch that the scheduler would choose for another task, the best one first. */
         public List<String> targets() {
             if (targetsAsOf != changes) {
                 targetsAsOf = changes;
-                Comparator<NodeLoad> bestFirst = Comparator.comparing(NodeLoad::isLowOnDisk)
+                Comparator<NodeLoad> bestFirst = Comparator.comparing(NodeLoad::isRankedLast)
                         .thenComparingInt(load -> onNode.getOrDefault(load.nodeId(), 0))
                         .thenComparingLong(NodeLoad::order)
                         .thenComparing(NodeLoad::nodeId);
@@ -151,6 +151,21 @@ public final class PlacementModel {
                         .toList();
             }
             return targets;
+        }
+
+        /**
+         * Returns the node for a task that shares its network namespace. There must be {@link #targets}.
+         *
+         * @param group the task, then its companions
+         */
+        public String bestTargetFor(List<Task> group) {
+            GroupFit fit = new GroupFit(state, group.getFirst(), group.subList(1, group.size()));
+            return pool().stream()
+                    .map(NodeLoad::nodeId)
+                    .filter(nodeId -> fit.count(nodeId) == fit.best())
+                    .min(Comparator.<String, int[]>comparing(this::rank, Arrays::compare)
+                            .thenComparing(Comparator.naturalOrder()))
+                    .orElse(targets().getFirst());
         }
 
         private List<NodeLoad> pool() {

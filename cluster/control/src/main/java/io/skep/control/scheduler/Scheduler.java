@@ -1,6 +1,11 @@
 package io.skep.control.scheduler;
 
+import io.skep.control.bind.BindPlacement;
+import io.skep.control.bind.BindSources;
+import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NetworkGroups;
+import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
@@ -13,6 +18,7 @@ import io.skep.store.Transaction;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
 import io.skep.wire.PortConfig;
+import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
@@ -31,6 +37,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +70,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
  * O(nodes), as does the first unschedulable task. Tasks that may have pinned volumes are placed one by one, as
- * {@link VolumePlacement} allows.
+ * {@link VolumePlacement} allows, and so are those that share a network namespace ({@link NetworkPlacement}) or locate
+ * their bind sources ({@link BindPlacement}), which costs O(nodes) each.
  *
  * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
  * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
@@ -154,7 +164,9 @@ public final class Scheduler implements Loop {
     private final Set<String> boundToTry = new LinkedHashSet<>();
     private final Set<String> neverStarted = new LinkedHashSet<>();
     private boolean capacityChanged;
-    private boolean volumesChanged;
+    /** Whether a volume or a network group changed, which can affect any pending task. */
+    private boolean obstaclesChanged;
+
     private @Nullable Instant retryAt;
 
     public Scheduler(ClusterState state, Instant now) {
@@ -183,15 +195,27 @@ public final class Scheduler implements Loop {
         if (node != null) {
             observeNode(node);
             // The outgoing writer of a volume counts as stopped once its node is down.
-            volumesChanged |= state.volumes().size() > 0 && Nodes.affectsPlacement(node);
+            obstaclesChanged |= state.volumes().size() > 0 && Nodes.affectsPlacement(node);
+            obstaclesChanged |= BindSources.changedBy(node);
         }
         Event<Task> task = event.as(Kind.TASK);
         if (event.kind() == Kind.VOLUME || (task != null && task.object().getVolumeClaimsCount() > 0)) {
-            volumesChanged = true;
+            obstaclesChanged = true;
+        }
+        if (event.object() instanceof Service service
+                && (changesNetworkGroup(event, service, state) || BindSources.changedBy(event))) {
+            obstaclesChanged = true;
         }
         if (task != null) {
             observeTask(task.before(), task.after() == null ? asOrphaned(task.object()) : task.after());
         }
+    }
+
+    private static boolean changesNetworkGroup(Event<?> event, Service service, ClusterState state) {
+        return NetworkModes.isCompanion(service.getSpec().getTask())
+                || (event.before() instanceof Service before
+                        && NetworkModes.isCompanion(before.getSpec().getTask()))
+                || !state.companionsOf(DisplayFormat.serviceName(service)).isEmpty();
     }
 
     private void observeNode(Event<Node> event) {
@@ -353,8 +377,8 @@ public final class Scheduler implements Loop {
     @Override
     public void act(Transaction transaction, Instant now) {
         failures.expire(now);
-        if (volumesChanged) {
-            volumesChanged = false;
+        if (obstaclesChanged) {
+            obstaclesChanged = false;
             capacityChanged = true;
             boundByNode.values().forEach(boundToTry::addAll);
         }
@@ -463,7 +487,9 @@ public final class Scheduler implements Loop {
             return;
         }
         VolumePlacement volumes = VolumePlacement.of(transaction.state(), task);
-        VolumeObstacle obstacle = volumes.obstacle();
+        NetworkPlacement network =
+                new NetworkPlacement(transaction.state(), new NetworkGroups(transaction.state()), task, volumes);
+        VolumeObstacle obstacle = obstacle(task, volumes, network);
         if (obstacle != null) {
             explain(transaction, now, task, obstacle.message());
             return;
@@ -473,11 +499,90 @@ public final class Scheduler implements Loop {
             explain(transaction, now, task, reason.explain(1));
             return;
         }
-        assign(
-                transaction,
-                volumes.claim(transaction, task, load.nodeId()),
-                load,
-                status(TaskState.ASSIGNED, CONFIRMED, now));
+        VolumeObstacle byBinds =
+                select(transaction.state(), task, volumes, network).obstacle();
+        if (byBinds != null) {
+            explain(transaction, now, task, byBinds.message());
+            return;
+        }
+        assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, CONFIRMED, now));
+    }
+
+    private @Nullable VolumeObstacle obstacle(Task task, VolumePlacement volumes, NetworkPlacement network) {
+        VolumeObstacle obstacle = volumes.obstacle();
+        return obstacle != null ? obstacle : networkObstacle(task, network);
+    }
+
+    /** Returns why a task stays pending because of its bind mounts, or null. */
+    public @Nullable VolumeObstacle bindObstacle(ClusterState state, NetworkGroups groups, Task task) {
+        VolumePlacement volumes = VolumePlacement.of(state, task);
+        NetworkPlacement network = new NetworkPlacement(state, groups, task, volumes);
+        return obstacle(task, volumes, network) == null
+                ? select(state, task, volumes, network).obstacle()
+                : null;
+    }
+
+    /** Applies a task's bind mounts to the nodes that everything else allows. */
+    private BindPlacement.Selection select(
+            ClusterState state, Task task, VolumePlacement volumes, NetworkPlacement network) {
+        if (!BindSources.applyTo(state, task)) {
+            return BindPlacement.Selection.ANY;
+        }
+        List<String> candidates = Stream.of(task.getNodeId(), network.nodeId(), volumes.ownerId())
+                .filter(nodeId -> !nodeId.isEmpty())
+                .limit(1)
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (candidates.isEmpty()) {
+            forEachNode(task, (load, filters, count) -> {
+                if (filters.rejection(load, count) == null && exclusion(volumes, network, load.nodeId()) == null) {
+                    candidates.add(load.nodeId());
+                }
+            });
+        }
+        return new BindPlacement(state, task).select(candidates);
+    }
+
+    private static @Nullable VolumeObstacle exclusion(
+            VolumePlacement volumes, NetworkPlacement network, String nodeId) {
+        VolumeObstacle exclusion = network.exclusion(nodeId);
+        return exclusion != null ? exclusion : volumes.exclusion(nodeId);
+    }
+
+    /** Returns why a task stays pending because it shares a network namespace, or null. */
+    public @Nullable VolumeObstacle networkObstacle(ClusterState state, NetworkGroups groups, Task task) {
+        NetworkPlacement network = new NetworkPlacement(state, groups, task, VolumePlacement.of(state, task));
+        VolumeObstacle obstacle = networkObstacle(task, network);
+        if (obstacle != null || !task.getNodeId().isEmpty() || !network.nodeId().isEmpty()) {
+            return obstacle;
+        }
+        List<String> suitable = new ArrayList<>();
+        forEachNode(task, (load, filters, ofService) -> {
+            if (filters.rejection(load, ofService) == null) {
+                suitable.add(load.nodeId());
+            }
+        });
+        return suitable.isEmpty() || suitable.stream().anyMatch(nodeId -> network.exclusion(nodeId) == null)
+                ? null
+                : network.exclusion(suitable.getFirst());
+    }
+
+    private @Nullable VolumeObstacle networkObstacle(Task task, NetworkPlacement network) {
+        VolumeObstacle obstacle = network.obstacle();
+        NodeLoad load = loads.get(network.nodeId());
+        if (obstacle != null || load == null) {
+            return obstacle;
+        }
+        NodeFilter reason = rejection(task, load, network.staysOnDrainedNode());
+        return reason == null ? null : network.nodeRejected(reason.explain(1));
+    }
+
+    private @Nullable NodeFilter rejection(Task task, NodeLoad load, boolean despiteDrain) {
+        Node node = load.node();
+        boolean onlyDrained = despiteDrain && node != null && Nodes.blockingCondition(node) == null;
+        return lastFilters.of(task).rejections(load, countOn(load, task)).stream()
+                .filter(filter -> filter != NodeFilter.READY || !onlyDrained)
+                .findFirst()
+                .orElse(null);
     }
 
     private int countOn(NodeLoad load, Task task) {
@@ -492,8 +597,10 @@ public final class Scheduler implements Loop {
         // Stays the same object while tasks are counted, even if it is empty at first.
         SlotCounts counts = ofService.computeIfAbsent(group.serviceId(), id -> new SlotCounts());
         boolean done;
-        if (VolumePlacement.mayApply(transaction.state(), sample)) {
-            done = placeWithVolumes(transaction, now, waitingTasks, filters, counts);
+        if (VolumePlacement.mayApply(transaction.state(), sample)
+                || BindSources.applyTo(transaction.state(), sample)
+                || NetworkModes.sharesNamespace(transaction.state(), sample)) {
+            done = placeOneByOne(transaction, now, waitingTasks, counts);
         } else {
             NodeRejections rejected = rejections.get(filters);
             done = (rejected != null && !rejected.acceptsAny(counts))
@@ -546,9 +653,8 @@ public final class Scheduler implements Loop {
         return rejected;
     }
 
-    /** Places tasks one by one, because each may have its own volumes, and may decide the owner for the next. */
-    private boolean placeWithVolumes(
-            Transaction transaction, Instant now, PendingGroup waitingTasks, NodeFilters filters, SlotCounts counts) {
+    /** Places tasks that may each have their own volumes or provider, and may decide a volume's owner for the next. */
+    private boolean placeOneByOne(Transaction transaction, Instant now, PendingGroup waitingTasks, SlotCounts counts) {
         waitingTasks.explained = null;
         // Tasks that have no choice of node go first, so that the others spread around them.
         List<Task> ordered = new ArrayList<>();
@@ -557,19 +663,27 @@ public final class Scheduler implements Loop {
             (VolumePlacement.of(transaction.state(), task).ownerId().isEmpty() ? free : ordered).add(task);
         }
         ordered.addAll(free);
+        NetworkGroups groups = new NetworkGroups(transaction.state());
         for (Task task : ordered) {
             if (transaction.isFull()) {
                 return false;
             }
             VolumePlacement volumes = VolumePlacement.of(transaction.state(), task);
-            VolumeObstacle obstacle = volumes.obstacle();
+            NetworkPlacement network = new NetworkPlacement(transaction.state(), groups, task, volumes);
+            VolumeObstacle obstacle = obstacle(task, volumes, network);
+            BindPlacement.Selection binds = obstacle != null
+                    ? new BindPlacement.Selection(_ -> false, obstacle)
+                    : select(transaction.state(), task, volumes, network);
+            obstacle = binds.obstacle();
             String why;
             if (obstacle != null) {
                 why = obstacle.message();
+            } else if (!network.nodeId().isEmpty()) {
+                why = placeWithProvider(transaction, now, task, volumes, network);
             } else {
                 why = volumes.ownerId().isEmpty()
-                        ? placeOnAnyNode(transaction, now, task, volumes, filters, counts)
-                        : placeOnOwner(transaction, now, task, volumes, filters);
+                        ? placeOnAnyNode(transaction, now, task, volumes, network, binds.allows(), counts)
+                        : placeOnOwner(transaction, now, task, volumes, network);
             }
             if (why != null) {
                 explain(transaction, now, task, why);
@@ -579,21 +693,26 @@ public final class Scheduler implements Loop {
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
+    private @Nullable String placeWithProvider(
+            Transaction transaction, Instant now, Task task, VolumePlacement volumes, NetworkPlacement network) {
+        VolumeObstacle exclusion = volumes.exclusion(network.nodeId());
+        NodeLoad load = loads.get(network.nodeId());
+        if (exclusion != null || load == null) {
+            return exclusion == null ? "" : exclusion.message();
+        }
+        assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, ASSIGNED, now));
+        return null;
+    }
+
+    /** Returns why the task stays pending, or null if it was assigned. */
     private @Nullable String placeOnOwner(
-            Transaction transaction, Instant now, Task task, VolumePlacement volumes, NodeFilters filters) {
+            Transaction transaction, Instant now, Task task, VolumePlacement volumes, NetworkPlacement network) {
         NodeLoad load = Objects.requireNonNull(loads.get(volumes.ownerId()));
-        NodeFilter reason = filters.rejections(load, countOn(load, task)).stream()
-                .filter(filter -> filter != NodeFilter.READY || !volumes.staysOnDrainedOwner())
-                .findFirst()
-                .orElse(null);
+        NodeFilter reason = rejection(task, load, volumes.staysOnDrainedOwner());
         if (reason != null) {
             return volumes.ownerRejected(reason.explain(1)).message();
         }
-        assign(
-                transaction,
-                volumes.claim(transaction, task, load.nodeId()),
-                load,
-                status(TaskState.ASSIGNED, ASSIGNED, now));
+        assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, ASSIGNED, now));
         return null;
     }
 
@@ -603,8 +722,10 @@ public final class Scheduler implements Loop {
             Instant now,
             Task task,
             VolumePlacement volumes,
-            NodeFilters filters,
+            NetworkPlacement network,
+            Predicate<String> allowedByBinds,
             SlotCounts counts) {
+        NodeFilters filters = lastFilters.of(task);
         NodeRejections known = rejections.get(filters);
         if (known != null && !known.acceptsAny(counts)) {
             return noSuitableNode(known);
@@ -613,18 +734,14 @@ public final class Scheduler implements Loop {
         String excluded = null;
         NodeLoad load = placement.takeBestNode();
         while (load != null) {
-            VolumeObstacle exclusion = volumes.exclusion(load.nodeId());
-            if (exclusion == null) {
-                assign(
-                        transaction,
-                        volumes.claim(transaction, task, load.nodeId()),
-                        load,
-                        status(TaskState.ASSIGNED, ASSIGNED, now));
+            VolumeObstacle exclusion = exclusion(volumes, network, load.nodeId());
+            if (exclusion == null && allowedByBinds.test(load.nodeId())) {
+                assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, ASSIGNED, now));
                 break;
             }
             // The same one at every attempt, whatever the nodes' ranks, so that the status is not rewritten.
-            String why = exclusion.message();
-            excluded = excluded == null || why.compareTo(excluded) < 0 ? why : excluded;
+            String why = exclusion == null ? excluded : exclusion.message();
+            excluded = excluded == null || (why != null && why.compareTo(excluded) < 0) ? why : excluded;
             load = placement.takeBestNode();
         }
         placement.finish();
@@ -637,6 +754,17 @@ public final class Scheduler implements Loop {
     private static String noSuitableNode(NodeRejections rejected) {
         String reasons = rejected.explanation();
         return reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")";
+    }
+
+    private void assign(
+            Transaction transaction,
+            Task task,
+            NodeLoad load,
+            VolumePlacement volumes,
+            NetworkPlacement network,
+            TaskStatus status) {
+        new BindPlacement(transaction.state(), task).claim(transaction, load.nodeId());
+        assign(transaction, network.join(volumes.claim(transaction, task, load.nodeId()), load.nodeId()), load, status);
     }
 
     private void assign(Transaction transaction, Task task, NodeLoad load, TaskStatus status) {

@@ -1,15 +1,20 @@
 package io.skep.control.scheduler;
 
 import io.skep.control.model.EngineVersion;
+import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.TaskSpec;
+import java.util.ArrayList;
 import java.util.List;
 
 /** A part of a task spec that older nodes would ignore. Tasks that use it are placed only on nodes that support it. */
 public enum TaskFeature {
-    SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29);
+    SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
+    SHIPPED_FILES("files from the project directory", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER);
+
+    private static final int NO_DOCKER = 0;
 
     private final String options;
     private final int level;
@@ -22,9 +27,14 @@ public enum TaskFeature {
     }
 
     static List<TaskFeature> usedBy(TaskSpec spec) {
-        return spec.getResources().hasSwapBytes() || spec.getResources().hasMemorySwappiness()
-                ? List.of(SWAP_LIMITS)
-                : List.of();
+        List<TaskFeature> features = new ArrayList<>();
+        if (spec.getResources().hasSwapBytes() || spec.getResources().hasMemorySwappiness()) {
+            features.add(SWAP_LIMITS);
+        }
+        if (HostOptionSupport.shipsFiles(spec)) {
+            features.add(SHIPPED_FILES);
+        }
+        return List.copyOf(features);
     }
 
     boolean isSupportedBy(Node node) {
@@ -32,10 +42,11 @@ public enum TaskFeature {
             return NodeCapabilities.featureLevel(node) >= level;
         }
         EngineVersion version = EngineVersion.of(node);
-        return version == null || version.major() >= dockerMajor;
+        return dockerMajor != NO_DOCKER && (version == null || version.major() >= dockerMajor);
     }
 
     public String requirement() {
-        return options + " need Skep with feature level " + level + " or Docker Engine " + dockerMajor;
+        return options + " need Skep with feature level " + level
+                + (dockerMajor == NO_DOCKER ? "" : " or Docker Engine " + dockerMajor);
     }
 }

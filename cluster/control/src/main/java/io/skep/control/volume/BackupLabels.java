@@ -3,6 +3,7 @@ package io.skep.control.volume;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;
+import io.skep.wire.Annotations;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -14,9 +15,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Reads how volumes are backed up from their labels and from those of the services that write to them. */
 public final class BackupLabels {
+    /** The mount targets, separated by commas, whose data is not reported as unprotected. */
+    public static final String DISPOSABLE = "io.skep.backup.disposable";
+
     static final String MODE = "io.skep.backup";
     static final String COMMAND = "io.skep.backup.command";
 
@@ -44,6 +49,16 @@ public final class BackupLabels {
      */
     public static void check(ServiceSpec spec) {
         check(spec.getAnnotations().getLabelsMap());
+        BackupMounts.check(spec);
+        for (String target : disposableTargets(spec)) {
+            // The second form is for Windows containers.
+            if (!target.matches("(?s)/.*|[A-Za-z]:.*")) {
+                throw new CommandException(
+                        Code.INVALID_ARGUMENT,
+                        "invalid value \"" + target + "\" for label " + DISPOSABLE
+                                + ": list the absolute paths of mounts in the container, separated by commas");
+            }
+        }
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
             check(mount.getVolumeOptions().getLabelsMap());
         }
@@ -62,7 +77,11 @@ public final class BackupLabels {
     }
 
     private static String command(Service service) {
-        return service.getSpec().getAnnotations().getLabelsOrDefault(COMMAND, "");
+        return command(service.getSpec().getAnnotations());
+    }
+
+    static String command(Annotations service) {
+        return service.getLabelsOrDefault(COMMAND, "");
     }
 
     private static String mode(Service service) {
@@ -87,23 +106,38 @@ public final class BackupLabels {
                 && !mode(volume).equals("off");
     }
 
-    /** Returns the local named volumes that services write to, and that no backup includes for lack of a record. */
-    public List<String> unpinned(ClusterState state) {
-        return writers.entrySet().stream()
-                .filter(each -> state.volumes().get(each.getKey()) == null
-                        && each.getValue().stream().anyMatch(service -> wantsBackup(state, service, each.getKey())))
-                .map(Map.Entry::getKey)
-                .sorted()
+    /** Returns the mount targets that a service's label declares disposable. */
+    public static List<String> disposableTargets(ServiceSpec spec) {
+        return Stream.of(
+                        spec.getAnnotations().getLabelsOrDefault(DISPOSABLE, "").split(","))
+                .map(String::strip)
+                .filter(target -> !target.isEmpty())
+                .map(BackupLabels::cleanPath)
                 .toList();
     }
 
-    private static boolean wantsBackup(ClusterState state, Service service, String name) {
-        return !mode(service).equals("off")
-                && VolumeRecords.mounts(state, service).stream()
-                        .anyMatch(mount -> mount.name().equals(name)
-                                && !mount.isEphemeral()
-                                && !value(mount.mount().getVolumeOptions().getLabelsMap())
-                                        .equals("off"));
+    /** Whether the labels of a service say that the data at a mount target needs no backup. */
+    public static boolean isDisposable(Service service, String target) {
+        return mode(service).equals("off")
+                || disposableTargets(service.getSpec()).contains(cleanPath(target));
+    }
+
+    /** Whether the volume labels of a mount say so. */
+    public static boolean isDisposable(Mount mount) {
+        return NamedMount.label(mount).equals(NamedMount.EPHEMERAL)
+                || value(mount.getVolumeOptions().getLabelsMap()).equals("off");
+    }
+
+    /** Removes repeated and trailing slashes. */
+    public static String cleanPath(String path) {
+        return path.replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");
+    }
+
+    /** Returns the IDs of the services whose dump commands run for a volume. */
+    public List<String> dumpServices(VolumeRecord volume) {
+        return newJob(volume).getDumpsList().stream()
+                .map(VolumeJob.Dump::getServiceId)
+                .toList();
     }
 
     /** Returns a job with the mode and the dump commands of a volume. */

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.EngineException;
+import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.TemplateContext;
 import io.skep.wire.Annotations;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A mount of a local named volume whose name is the same on every node and for every task of a slot. Only these can be
- * pinned.
+ * pinned. The anonymous volumes of a slot count too, with the names that {@link AnonymousVolumes} gives them, and so do
+ * the binds and image volumes that {@link BackupMounts} lists.
  *
  * @param name the volume's name, with its templates expanded
  * @param perSlot whether each slot has its own volume
@@ -41,17 +43,43 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     private static List<NamedMount> of(TaskSpec spec, String serviceId, Annotations service, long slot) {
-        if (spec.getContainer().getMountsCount() == 0) {
+        if (!mayHaveAny(spec, service)) {
             return List.of();
         }
         List<NamedMount> found = new ArrayList<>();
         for (Mount mount : spec.getContainer().getMountsList()) {
-            NamedMount named = of(mount, serviceId, service, slot);
+            NamedMount named = slot != 0 && AnonymousVolumes.isKeepable(mount)
+                    ? anonymous(service, slot, mount)
+                    : of(mount, serviceId, service, slot);
             if (named != null) {
                 found.add(named);
             }
         }
+        if (slot != 0 && service.containsLabels(BackupMounts.LABEL)) {
+            BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
+            spec.getContainer().getMountsList().stream()
+                    .filter(mount -> BackupMounts.isDataBind(mount) && BackupMounts.lists(service, mount.getTarget()))
+                    .forEach(mount -> found.add(
+                            new NamedMount(BackupMounts.bindName(service.getName(), mount.getSource()), false, mount)));
+        }
         return found;
+    }
+
+    private static NamedMount anonymous(Annotations service, long slot, Mount mount) {
+        return new NamedMount(AnonymousVolumes.name(service.getName(), slot, mount.getTarget()), true, mount);
+    }
+
+    /** Returns false for most tasks without mounts, at little cost. */
+    static boolean mayHaveAny(Task task) {
+        return mayHaveAny(task.getSpec(), task.getServiceAnnotations());
+    }
+
+    static boolean mayHaveAny(Service service) {
+        return mayHaveAny(service.getSpec().getTask(), service.getSpec().getAnnotations());
+    }
+
+    private static boolean mayHaveAny(TaskSpec spec, Annotations service) {
+        return spec.getContainer().getMountsCount() > 0 || service.containsLabels(BackupMounts.LABEL);
     }
 
     static @Nullable NamedMount of(Mount mount, String serviceId, Annotations service, long slot) {
@@ -104,6 +132,19 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         return mount.getVolumeOptions().getLabelsOrDefault(LABEL, "");
     }
 
+    public boolean isAnonymous() {
+        return mount.getSource().isEmpty();
+    }
+
+    public boolean isBind() {
+        return mount.getType() == Mount.Type.BIND;
+    }
+
+    /** Returns the source of a bind, or else the empty string, as {@code VolumeRecord} has it. */
+    public String hostPath() {
+        return isBind() ? MountLabels.normalized(mount.getSource()) : "";
+    }
+
     public boolean isEphemeral() {
         return label(mount).equals(EPHEMERAL);
     }
@@ -129,6 +170,25 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns whether the policy {@code pinned} applies to this mount of a service. */
     public boolean followsPolicy(ServiceSpec spec) {
-        return label(mount).isEmpty() && isWriter() && !hasSeveralWriters(spec);
+        return !isAnonymous() && !isBind() && label(mount).isEmpty() && isWriter() && !hasSeveralWriters(spec);
+    }
+
+    /**
+     * Returns whether the service's label {@value MountLabels#VOLUMES} or {@value BackupMounts#LABEL} pins this volume.
+     */
+    public boolean isKeptBy(ServiceSpec spec) {
+        if (isAnonymous() && !isEphemeral() && BackupMounts.lists(spec.getAnnotations(), mount.getTarget())) {
+            return true;
+        }
+        return MountLabels.keepsVolumes(spec.getAnnotations().getLabelsMap())
+                && (followsPolicy(spec) || isCommonIn(spec) || (isAnonymous() && !isEphemeral()));
+    }
+
+    /** Returns whether a service declares that other services use this volume with it. */
+    boolean isCommonIn(ServiceSpec spec) {
+        return label(mount).isEmpty()
+                && !isBind()
+                && MountLabels.entries(spec.getAnnotations().getLabelsMap(), MountLabels.COMMON_VOLUMES)
+                        .contains(name);
     }
 }

@@ -82,18 +82,22 @@ public final class VolumeAdoption {
                         .addStaleCopies(StaleCopy.newBuilder().setNodeId(nodeId).setSince(ProtoTimes.timestamp(now)));
             }
         }
-        claim(transaction, transaction.put(Kind.VOLUME, volume.build()), tasks);
+        claim(transaction, transaction.put(Kind.VOLUME, volume.build()), tasks, _ -> true);
     }
 
-    /** Gives the tasks that mount a volume, and have not terminated, a claim on its new record. */
-    private static void claim(Transaction transaction, VolumeRecord volume, List<Task> tasks) {
+    /**
+     * Gives the tasks that mount a volume, and have not terminated, a claim on its new record.
+     *
+     * @param usesOwnersCopy matches the tasks on the owner that use the adopted data
+     */
+    static void claim(Transaction transaction, VolumeRecord volume, List<Task> tasks, Predicate<Task> usesOwnersCopy) {
         for (Task known : tasks) {
             Task task = transaction.state().tasks().get(known.getId());
             if (task == null || TaskStates.isTerminal(task)) {
                 continue;
             }
             VolumeClaim.Builder claim = VolumeRecords.newClaim(volume, NamedMount.of(task)).toBuilder();
-            if (!task.getNodeId().equals(volume.getNodeId())) {
+            if (!task.getNodeId().equals(volume.getNodeId()) || !usesOwnersCopy.test(task)) {
                 claim.clearGeneration();
             }
             List<VolumeClaim> others = task.getVolumeClaimsList().stream()
@@ -122,7 +126,7 @@ public final class VolumeAdoption {
                 volume.addStaleCopies(StaleCopy.newBuilder().setNodeId(nodeId).setSince(ProtoTimes.timestamp(now)));
             }
         }
-        claim(transaction, transaction.put(Kind.VOLUME, volume.build()), tasks);
+        claim(transaction, transaction.put(Kind.VOLUME, volume.build()), tasks, _ -> true);
     }
 
     static boolean isAssigned(Task task) {

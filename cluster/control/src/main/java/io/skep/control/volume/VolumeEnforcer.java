@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.VolumeWriters;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskReplacer;
@@ -45,6 +46,9 @@ public final class VolumeEnforcer implements Loop {
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
+        if (event.after() instanceof Task task && awaitsPredecessor(task)) {
+            slotsToCheck.add(task.getId());
+        }
         if (state.volumes().size() == 0) {
             return;
         }
@@ -53,7 +57,7 @@ public final class VolumeEnforcer implements Loop {
             case Task task -> {
                 if (event.before() instanceof Task before
                         ? task.getVolumeClaimsCount() > before.getVolumeClaimsCount()
-                        : task.getSpec().getContainer().getMountsCount() > 0) {
+                        : NamedMount.mayHaveAny(task)) {
                     slotsToCheck.add(task.getId());
                 }
                 if (task.getVolumeClaimsCount() > 0 && hasRun(task)) {
@@ -77,6 +81,12 @@ public final class VolumeEnforcer implements Loop {
             }
             default -> {}
         }
+    }
+
+    /** Only the node can tell that a volume which is not pinned, or a bind source, allows one writer. */
+    private static boolean awaitsPredecessor(Task task) {
+        return task.getStatus().getState() == TaskState.STARTING
+                && task.getStatus().getErr().endsWith(VolumeWriters.AWAITS_PREDECESSOR);
     }
 
     /** Returns whether a task's container was started, so that its volumes exist. */
@@ -138,22 +148,34 @@ public final class VolumeEnforcer implements Loop {
                 .map(VolumeRecord::getName)
                 .toList();
         for (Task older : slot.subList(0, slot.size() - 1)) {
-            if (NamedMount.of(older).stream().anyMatch(mount -> mount.isWriter() && needed.contains(mount.name()))) {
+            boolean awaited = awaitsPredecessor(slot.getLast())
+                    && older.getNodeId().equals(slot.getLast().getNodeId());
+            if (awaited
+                    || NamedMount.of(older).stream()
+                            .anyMatch(mount -> mount.isWriter() && needed.contains(mount.name()))) {
                 TaskStates.raiseDesiredState(transaction, older, TaskState.SHUTDOWN);
             }
         }
     }
 
+    /** Tasks that used different copies before their volume was pinned keep them until an administrator chooses. */
+    private static boolean keepsTasksUntilChosen(VolumeRecord volume) {
+        return volume.getAmbiguous()
+                && volume.getNodeId().isEmpty()
+                && !volume.hasHold()
+                && !RestoredVolumes.hasConflict(volume);
+    }
+
     private void evict(Transaction transaction, Instant now, String name) {
         VolumeRecord volume = transaction.state().volumes().get(name);
-        // Until an administrator has chosen a copy, the tasks keep theirs.
-        if (volume == null || (volume.getAmbiguous() && volume.getNodeId().isEmpty() && !volume.hasHold())) {
+        if (volume == null || keepsTasksUntilChosen(volume)) {
             return;
         }
         List<Task> evicted = VolumeRecords.activeTasks(transaction.state(), name).stream()
                 .filter(task -> TaskStates.isDesired(task)
                         && (volume.hasHold()
                                 || !VolumeRecords.isCurrent(volume, task)
+                                || RestoredVolumes.mayStartUnchecked(volume, task)
                                 || SharedVolumeRules.isStranded(transaction.state(), volume, task)))
                 .sorted(Comparator.comparing(Task::getId))
                 .toList();

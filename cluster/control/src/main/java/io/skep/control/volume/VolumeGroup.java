@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
@@ -43,12 +44,14 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
     /** Finds the groups in one state. Creating it reads all services. */
     static final class Finder {
         private final ClusterState state;
+        private final NetworkGroups networkGroups;
         private final Map<String, List<Task>> tasksByVolume = new HashMap<>();
 
         Finder(ClusterState state) {
             this.state = state;
+            this.networkGroups = new NetworkGroups(state);
             for (Service service : state.services().values()) {
-                if (service.getSpec().getTask().getContainer().getMountsCount() > 0 && !TaskStates.isGlobal(service)) {
+                if (NamedMount.mayHaveAny(service) && !TaskStates.isGlobal(service)) {
                     add(service);
                 }
             }
@@ -72,6 +75,13 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
             }
         }
 
+        /** Adds the tasks that share a network namespace with these, and so must be on the same node. */
+        private List<Task> withNetworkGroups(List<Task> tasks) {
+            List<Task> all = new ArrayList<>(tasks);
+            tasks.forEach(task -> all.addAll(networkGroups.members(task)));
+            return all;
+        }
+
         /** Returns the smallest group that contains the volumes, which have one owner. */
         VolumeGroup of(List<VolumeRecord> wanted) {
             String sourceId = wanted.getFirst().getNodeId();
@@ -82,7 +92,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                 if (volumes.put(volume.getName(), volume) != null) {
                     continue;
                 }
-                for (Task task : tasksByVolume.getOrDefault(volume.getName(), List.of())) {
+                for (Task task : withNetworkGroups(tasksByVolume.getOrDefault(volume.getName(), List.of()))) {
                     if (tasks.put(task.getId(), task) == null) {
                         VolumePlacement.of(state, task).volumes().stream()
                                 .filter(other -> other.getKind() == VolumeRecord.Kind.PINNED
@@ -104,6 +114,9 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                 return "volume " + name + " is already being moved to "
                         + VolumeRecords.nodeName(state, volume.getMove().getTargetId())
                         + "; wait, or run \"skep volume move " + name + " --cancel\"";
+            } else if (!volume.getHostPath().isEmpty()) {
+                return "Skep does not move the host path " + volume.getHostPath()
+                        + "; back it up, and run \"skep volume restore " + name + " --to NODE\"";
             } else if (volume.getAmbiguous()) {
                 return "volume " + name + " exists on several nodes; choose one with \"skep volume adopt " + name
                         + " --node NODE\"";

@@ -48,6 +48,7 @@ public final class VolumeJobSupervisor implements Loop {
         } else if (!active.isEmpty()) {
             changed |= event.kind() == Kind.NODE
                     || event.kind() == Kind.CLUSTER
+                    || event.kind() == Kind.SERVICE
                     || (event.object() instanceof Task task && task.getVolumeClaimsCount() > 0);
         }
     }

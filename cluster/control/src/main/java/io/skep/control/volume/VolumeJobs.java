@@ -47,6 +47,15 @@ public final class VolumeJobs {
         return volume.hasJob() && phase != Phase.SUCCEEDED && phase != Phase.FAILED;
     }
 
+    public static boolean isBackingUp(VolumeRecord volume) {
+        return isActive(volume) && !volume.getJob().getRestore();
+    }
+
+    /** Ends an active job. Its node stops working on it, and its tasks continue. */
+    public static void cancel(Transaction transaction, Instant now, VolumeRecord volume) {
+        fail(transaction, now, volume, "it was cancelled");
+    }
+
     /** Starts a backup and returns its ID. One that cannot run is recorded as failed, so that it raises a condition. */
     public static String startBackup(Transaction transaction, Instant now, String name, String id) {
         ClusterState state = transaction.state();
@@ -56,7 +65,7 @@ public final class VolumeJobs {
                     Code.NOT_FOUND,
                     "volume " + name + " is not pinned, so it cannot be backed up; see \"skep volume ls\"");
         }
-        if (isActive(volume) && !volume.getJob().getRestore()) {
+        if (isBackingUp(volume)) {
             return volume.getJob().getId();
         }
         requireIdle(volume);
@@ -160,6 +169,8 @@ public final class VolumeJobs {
             return "node " + DisplayFormat.name(node) + " runs Docker Engine, and backups need a Skep node";
         } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
             return "node " + DisplayFormat.name(node) + " runs a Skep version without backups; upgrade it";
+        } else if (!volume.getHostPath().isEmpty() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
+            return "node " + DisplayFormat.name(node) + " runs a Skep version without backups of binds; upgrade it";
         } else if (!Nodes.withoutExecutor(node).isEmpty()) {
             return "node " + DisplayFormat.name(node) + " has no container engine";
         } else if (hasOtherData(volume)) {
@@ -167,7 +178,7 @@ public final class VolumeJobs {
         } else if (job.getPhase() == Phase.RUNNING && VolumeRecords.isMoving(volume)) {
             return "the volume is being moved";
         }
-        return null;
+        return job.getPhase() == Phase.RUNNING ? DumpTargets.denial(state, job) : null;
     }
 
     /** Each writer of a shared volume has a new generation, which matters to a backup but not to a restore. */
@@ -189,6 +200,10 @@ public final class VolumeJobs {
                         .setRepository(settings.getRepository())
                         .setClusterId(cluster.getId())
                         .setDowntimeLimitSeconds(settings.getDowntimeLimitSeconds())
+                        .setDataGeneration(
+                                SharedVolumeRules.isShared(volume)
+                                        ? Math.max(1, volume.getDataGeneration())
+                                        : volume.getGeneration())
                         .putAllLabels(labels(volume)))
                 .build();
     }

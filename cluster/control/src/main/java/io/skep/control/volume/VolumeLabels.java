@@ -1,12 +1,14 @@
 package io.skep.control.volume;
 
+import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.VolumeWriters;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
 
-/** Validates the label {@value NamedMount#LABEL} in a service spec. */
+/** Validates the label {@value NamedMount#LABEL} and the {@link MountLabels} in a service spec. */
 public final class VolumeLabels {
     private VolumeLabels() {}
 
@@ -16,7 +18,15 @@ public final class VolumeLabels {
      * @throws CommandException if a value is unknown, or the volume cannot be pinned
      */
     public static void check(ServiceSpec spec) {
+        checkValue(spec, MountLabels.VOLUMES, MountLabels.KEEP);
+        checkValue(spec, MountLabels.BINDS, MountLabels.LOCATE);
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
+            String writers = mount.getVolumeOptions().getLabelsOrDefault(VolumeWriters.LABEL, VolumeWriters.ONE);
+            if (!writers.equals(VolumeWriters.ONE) && !writers.equals(VolumeWriters.MANY)) {
+                throw invalid(
+                        mount,
+                        "invalid value \"" + writers + "\" for label " + VolumeWriters.LABEL + ": use one or many");
+            }
             if (!mount.getVolumeOptions().containsLabels(NamedMount.LABEL)) {
                 continue;
             }
@@ -31,6 +41,15 @@ public final class VolumeLabels {
                             "invalid value \"" + value + "\" for label " + NamedMount.LABEL
                                     + ": use pinned, shared or ephemeral");
             }
+        }
+    }
+
+    private static void checkValue(ServiceSpec spec, String label, String only) {
+        String value = spec.getAnnotations().getLabelsOrDefault(label, only);
+        if (!value.equals(only)) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "invalid value \"" + value + "\" for label " + label + ": use " + only + ", or remove the label");
         }
     }
 

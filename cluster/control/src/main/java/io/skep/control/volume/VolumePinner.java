@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.MountLabels;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
@@ -10,6 +11,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * volume, and one claim per running task of that volume.
  */
 public final class VolumePinner implements Loop {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
+    static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final int EXEMPT_MAX = 1000;
 
     private final IdSource ids;
@@ -46,10 +49,11 @@ public final class VolumePinner implements Loop {
 
     private final Set<String> servicesWithSlotNames = new TreeSet<>();
 
-    /** These two are computed on demand and kept for one turn, by volume name and by service ID. */
+    /** These three are computed on demand and kept for one turn, by volume name and by service ID. */
     private @Nullable Map<String, List<Use>> slotUses;
 
     private final Map<String, Map<String, List<Task>>> tasksByService = new HashMap<>();
+    private final Map<String, Set<String>> awaitedByService = new HashMap<>();
 
     /** The services whose spec has changed. Only they change existing records, so that a new leader changes none. */
     private final Set<String> changedServices = new HashSet<>();
@@ -67,7 +71,7 @@ public final class VolumePinner implements Loop {
         state.services().values().forEach(this::index);
     }
 
-    /** Provides the volumes that the nodes have, for this loop's next turn. */
+    @Override
     public void surveyed(VolumeSurvey survey) {
         surveyedNodes.addAll(survey.getNodeIdsList());
         for (VolumeSurvey.Copy copy : survey.getCopiesList()) {
@@ -108,7 +112,7 @@ public final class VolumePinner implements Loop {
                 }
             }
         }
-        if (after != null && after.getSpec().getTask().getContainer().getMountsCount() > 0) {
+        if (after != null && NamedMount.mayHaveAny(after)) {
             index(after);
             servicesToCheck.add(after.getId());
             changedServices.add(after.getId());
@@ -133,13 +137,16 @@ public final class VolumePinner implements Loop {
 
     /** Volumes with a fixed name get their record when the service changes. */
     private static boolean mayNeedRecord(ClusterState state, Task task) {
-        if (task.getSpec().getContainer().getMountsCount() == 0) {
+        if (!NamedMount.mayHaveAny(task)) {
             return false;
         }
         boolean byPolicy = VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED;
+        boolean kept = MountLabels.keepsVolumes(task.getServiceAnnotations().getLabelsMap())
+                || task.getServiceAnnotations().containsLabels(BackupMounts.LABEL);
         return NamedMount.of(task).stream()
                 .anyMatch(mount -> mount.perSlot()
-                        && (NamedMount.asksForRecord(mount.mount()) || (byPolicy && !mount.isEphemeral()))
+                        && (NamedMount.asksForRecord(mount.mount())
+                                || ((kept || (byPolicy && !mount.isAnonymous())) && !mount.isEphemeral()))
                         && state.volumes().get(mount.name()) == null);
     }
 
@@ -161,6 +168,7 @@ public final class VolumePinner implements Loop {
         changedServices.clear();
         slotUses = null;
         tasksByService.clear();
+        awaitedByService.clear();
         surveyedNodes.clear();
         surveyedCopies.clear();
     }
@@ -172,13 +180,15 @@ public final class VolumePinner implements Loop {
                 if (changedServices.contains(service.getId())) {
                     update(transaction, service, mount, volume);
                 }
+            } else if (mount.isAnonymous()) {
+                AnonymousVolumes.adopt(
+                        transaction,
+                        newRecord(service, mount),
+                        mount,
+                        tasks(transaction.state(), Set.of(service.getId()), mount),
+                        awaitsNode(transaction.state(), service, mount));
             } else if (NamedMount.asksForRecord(mount.mount()) || isPinnedByPolicy(transaction, service, mount)) {
-                List<Task> tasks = new ArrayList<>();
-                for (String id : users(service, mount)) {
-                    tasks.addAll(tasksByService
-                            .computeIfAbsent(id, _ -> tasksByVolume(transaction.state(), id))
-                            .getOrDefault(mount.name(), List.of()));
-                }
+                List<Task> tasks = tasks(transaction.state(), users(service, mount), mount);
                 VolumeRecord.Builder created = newRecord(service, mount);
                 // Existing local data is pinned instead, so that the label does not hide it behind an empty volume.
                 if (mount.isShared()
@@ -193,6 +203,29 @@ public final class VolumePinner implements Loop {
                 }
             }
         }
+    }
+
+    /** Returns the assigned tasks of some services that mount a volume. */
+    private List<Task> tasks(ClusterState state, Set<String> serviceIds, NamedMount mount) {
+        List<Task> tasks = new ArrayList<>();
+        for (String id : serviceIds) {
+            tasks.addAll(tasksByService
+                    .computeIfAbsent(id, _ -> tasksByVolume(state, id))
+                    .getOrDefault(mount.name(), List.of()));
+        }
+        return tasks;
+    }
+
+    private boolean awaitsNode(ClusterState state, Service service, NamedMount mount) {
+        return awaitedByService
+                .computeIfAbsent(
+                        service.getId(),
+                        id -> state.tasksOfService(id).stream()
+                                .filter(task -> TaskStates.isDesired(task) && !VolumeAdoption.isAssigned(task))
+                                .flatMap(task -> NamedMount.of(task).stream())
+                                .map(NamedMount::name)
+                                .collect(Collectors.toSet()))
+                .contains(mount.name());
     }
 
     private VolumeRecord.Builder newRecord(Service service, NamedMount mount) {
@@ -211,6 +244,7 @@ public final class VolumePinner implements Loop {
                     && !SharedVolumeRules.isShared(volume)
                     && !anyUser(state, service, mount, use -> !use.mount().isEphemeral())) {
                 transaction.remove(Kind.VOLUME, volume.getName());
+                UnpinnedBackups.add(transaction, volume);
             }
             return;
         }
@@ -229,14 +263,7 @@ public final class VolumePinner implements Loop {
     private boolean isPinnedByPolicy(Transaction transaction, Service service, NamedMount mount) {
         ClusterState state = transaction.state();
         Cluster cluster = state.cluster();
-        if (cluster == null
-                || cluster.getVolumes().getPolicy() != VolumeSettings.Policy.PINNED
-                || !mount.followsPolicy(service.getSpec())
-                || anyUser(
-                        state,
-                        service,
-                        mount,
-                        use -> use.mount().hasSeveralWriters(use.service().getSpec()))) {
+        if (cluster == null || !isPinnable(state, service, mount)) {
             return false;
         }
         List<String> exempt = new ArrayList<>(cluster.getVolumes().getExemptList());
@@ -254,6 +281,32 @@ public final class VolumePinner implements Loop {
             transaction.put(Kind.CLUSTER, changed.build());
         }
         return !is;
+    }
+
+    private boolean isPinnable(ClusterState state, Service service, NamedMount mount) {
+        ServiceSpec spec = service.getSpec();
+        boolean byPolicy =
+                VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED && mount.followsPolicy(spec);
+        if (!byPolicy && !mount.isKeptBy(spec)) {
+            return false;
+        }
+        boolean oneWriter = !anyUser(
+                state,
+                service,
+                mount,
+                use -> use.mount().hasSeveralWriters(use.service().getSpec()));
+        if (byPolicy && oneWriter) {
+            return true;
+        }
+        // The label must restart nothing, so it leaves a volume alone that is in use on several nodes.
+        return (mount.isCommonIn(spec) || (oneWriter && mount.isKeptBy(spec)))
+                && !anyUser(state, service, mount, use -> TaskStates.isGlobal(use.service()))
+                && tasks(state, users(service, mount), mount).stream()
+                                .filter(task -> !TaskStates.isTerminal(task))
+                                .map(Task::getNodeId)
+                                .distinct()
+                                .count()
+                        <= 1;
     }
 
     private List<VolumeSurvey.Copy> copies(NamedMount mount) {

@@ -35,10 +35,20 @@ public final class VolumePlacement {
         this.mounts = state.volumes().size() == 0 ? List.of() : NamedMount.of(task);
         for (NamedMount mount : mounts) {
             VolumeRecord volume = state.volumes().get(mount.name());
-            if (volume != null && !volumes.contains(volume)) {
+            if (volume != null && !volumes.contains(volume) && isRecordOf(mount, volume)) {
                 volumes.add(volume);
             }
         }
+    }
+
+    private boolean isRecordOf(NamedMount mount, VolumeRecord volume) {
+        return volume.getHostPath().equals(mount.hostPath())
+                && (!(mount.isAnonymous() || mount.isBind()) || isOfTasksStack(volume));
+    }
+
+    /** Another stack may have had a service of the same name. */
+    private boolean isOfTasksStack(VolumeRecord volume) {
+        return volume.getStack().equals(task.getServiceAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, ""));
     }
 
     public static VolumePlacement of(ClusterState state, Task task) {
@@ -47,7 +57,7 @@ public final class VolumePlacement {
 
     /** Returns whether a volume record may apply to a task or to another slot of its service. */
     public static boolean mayApply(ClusterState state, Task task) {
-        if (state.volumes().size() == 0 || task.getSpec().getContainer().getMountsCount() == 0) {
+        if (state.volumes().size() == 0 || !NamedMount.mayHaveAny(task)) {
             return false;
         }
         // Slot 0 of a job has no volume of its own, but the other slots do.
@@ -106,6 +116,10 @@ public final class VolumePlacement {
             if (shared != null) {
                 return shared;
             }
+        }
+        VolumeObstacle restored = RestoredVolumes.obstacle(state, volume);
+        if (restored != null) {
+            return restored;
         }
         if (volume.getNodeId().isEmpty() || SharedVolumeRules.isShared(volume)) {
             return volume.getAmbiguous()
@@ -178,6 +192,10 @@ public final class VolumePlacement {
                             "waiting for the previous writer of volume " + volume.getName() + " to stop");
                 }
             }
+            VolumeObstacle occupied = SingleWriterRule.exclusion(state, volume, task, nodeId);
+            if (occupied != null) {
+                return occupied;
+            }
         }
         return null;
     }
@@ -211,6 +229,9 @@ public final class VolumePlacement {
     }
 
     private Choice move(VolumeRecord volume) {
+        if (!volume.getHostPath().isEmpty()) {
+            return restore(volume);
+        }
         Node owner = state.nodes().get(volume.getNodeId());
         return owner == null || NodeCapabilities.isSkep(owner)
                 ? new Choice("move the volume", "skep volume move " + volume.getName() + " --to NODE")
@@ -242,10 +263,10 @@ public final class VolumePlacement {
                     transaction.put(Kind.VOLUME, claimed);
                 }
                 claim = VolumeRecords.newClaim(claimed, mounts);
-            } else if (volume.getNodeId().isEmpty()) {
+            } else if (volume.getNodeId().isEmpty() || RestoredVolumes.isUnused(volume)) {
                 transaction.put(
                         Kind.VOLUME,
-                        volume.toBuilder()
+                        RestoredVolumes.used(volume).toBuilder()
                                 .setNodeId(nodeId)
                                 .setNodeName(VolumeRecords.nodeName(state, nodeId))
                                 .build());

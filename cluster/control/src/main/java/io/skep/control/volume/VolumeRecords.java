@@ -3,9 +3,11 @@ package io.skep.control.volume;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
@@ -60,9 +62,15 @@ public final class VolumeRecords {
                 .clearNodeName()
                 .clearAmbiguous()
                 .setData(VolumeRecord.Data.NEW)
-                .setGeneration(volume.getGeneration() + 1);
+                .setGeneration(RestoredVolumes.nextGeneration(volume));
+        if (volume.hasRestored()) {
+            next.getRestoredBuilder().clearConflictNodeId();
+        }
         if (SharedVolumeRules.isShared(volume)) {
             next.clearFileSystemId();
+            if (NodeCapabilities.managersSupport(state, FeatureLevel.APPLICATIONS)) {
+                next.setDataGeneration(next.getGeneration());
+            }
         } else if (state.nodes().get(volume.getNodeId()) != null) {
             next.addStaleCopies(StaleCopy.newBuilder()
                     .setNodeId(volume.getNodeId())
@@ -117,6 +125,7 @@ public final class VolumeRecords {
                 .setGeneration(volume.getGeneration())
                 .setKind(volume.getKind())
                 .setData(volume.getData())
+                .setHostPath(volume.getHostPath())
                 .setWriter(mounts.stream().anyMatch(mount -> mount.name().equals(volume.getName()) && mount.isWriter()))
                 .build();
     }
@@ -165,7 +174,7 @@ public final class VolumeRecords {
         return node == null ? nodeId : DisplayFormat.name(node);
     }
 
-    /** Returns the mounts of a service's current spec, for all slots that it has. */
+    /** Returns the mounts of a service's current spec, for all slots that it has. Anonymous ones count if kept. */
     public static List<NamedMount> mounts(ClusterState state, Service service) {
         List<NamedMount> first = NamedMount.of(service, TaskStates.isGlobal(service) ? 0 : 1);
         if (first.stream().noneMatch(NamedMount::perSlot)) {
@@ -179,6 +188,9 @@ public final class VolumeRecords {
                 .distinct()
                 .sorted()
                 .forEach(slot -> all.addAll(NamedMount.of(service, slot)));
+        all.removeIf(mount -> mount.isAnonymous()
+                && !mount.isKeptBy(service.getSpec())
+                && state.volumes().get(mount.name()) == null);
         return List.copyOf(all);
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.MountLabels;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -24,7 +25,25 @@ public final class VolumeWarnings {
         Set<String> warnings = new LinkedHashSet<>();
         for (NamedMount mount : VolumeRecords.mounts(state, service)) {
             VolumeRecord volume = state.volumes().get(mount.name());
-            if (volume == null) {
+            if (volume == null && mount.isBind()) {
+                if (state.tasksOfService(service.getId()).stream().anyMatch(VolumeEnforcer::hasRun)) {
+                    warnings.add("the bind " + mount.hostPath()
+                            + " is backed up only once all tasks run on one node with the current Skep");
+                }
+            } else if (volume == null
+                    && !service.getSpec()
+                            .getTask()
+                            .getContainer()
+                            .getMountsList()
+                            .contains(mount.mount())) {
+                warnings.add("the node of the task reports no volume at "
+                        + mount.mount().getTarget() + ": the next task starts with a new one. Check the label "
+                        + BackupMounts.LABEL + ", and save any data there with docker cp");
+            } else if (volume == null && mount.isAnonymous()) {
+                warnings.add("the anonymous volume at " + mount.mount().getTarget() + " is on a Docker Engine or an"
+                        + " older Skep node, which cannot pass it on: the next task starts with an empty volume."
+                        + " Save its data with docker cp on that node, or upgrade the node first");
+            } else if (volume == null) {
                 addUnpinned(state, service, mount, warnings);
             } else if (volume.getKind() == VolumeRecord.Kind.PINNED) {
                 addPinned(state, service, mount, volume, warnings);
@@ -36,7 +55,12 @@ public final class VolumeWarnings {
     private static void addUnpinned(ClusterState state, Service service, NamedMount mount, Set<String> warnings) {
         VolumeSettings settings = VolumeRecords.settings(state);
         String unpinned = "volume " + mount.mount().getSource() + " is not pinned";
-        if (settings.getPolicy() != VolumeSettings.Policy.PINNED) {
+        boolean kept =
+                MountLabels.keepsVolumes(service.getSpec().getAnnotations().getLabelsMap());
+        if (mount.isKeptBy(service.getSpec()) && !settings.getExemptList().contains(mount.name())) {
+            warnings.add(unpinned + ", because tasks on several nodes use it: each node has its own copy. To use"
+                    + " one copy for all, run: skep volume adopt " + mount.name() + " --node NODE");
+        } else if (settings.getPolicy() != VolumeSettings.Policy.PINNED && !kept) {
             if (mount.followsPolicy(service.getSpec())) {
                 warnings.add(unpinned + ": a task that is rescheduled to another node starts with an empty volume."
                         + " To keep tasks with their data, run: skep volume policy pinned");
@@ -63,10 +87,14 @@ public final class VolumeWarnings {
         if (TaskStates.isGlobal(service)) {
             warnings.add(pinned + ", so this service's tasks on all other nodes stay pending");
         } else if (mount.hasSeveralWriters(spec)) {
-            warnings.add(pinned + ", so all replicas run on one node and write to the same files");
+            warnings.add(pinned + ", so all replicas run on one node and write to the same files. If it holds a"
+                    + " PostgreSQL or Redis database or is labelled for one writer, all but one wait");
         }
         if (mount.isWriter() && spec.getUpdate().getOrder() == UpdateOrder.START_FIRST) {
-            warnings.add("volume " + mount.mount().getSource()
+            warnings.add("volume "
+                    + (mount.isAnonymous() || mount.isBind()
+                            ? mount.name()
+                            : mount.mount().getSource())
                     + " is pinned, so updates stop a task before they start its replacement, despite start-first");
         }
         Node owner = state.nodes().get(volume.getNodeId());

@@ -6,6 +6,7 @@ import static io.skep.control.ControlFixtures.world;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.files.ShippedFiles;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -18,6 +19,7 @@ import io.skep.wire.Command;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
+import io.skep.wire.PortConfig;
 import io.skep.wire.Registry;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -317,6 +319,40 @@ class AccessGrantsTest {
                 .setTarget("/data"));
     }
 
+    private static ServiceSpec.Builder subpath(String source, boolean shipped) {
+        ServiceSpec.Builder spec = volume(source);
+        Mount.VolumeOptions.Builder options = spec.getTaskBuilder()
+                .getContainerBuilder()
+                .getMountsBuilder(0)
+                .getVolumeOptionsBuilder()
+                .setSubpath("key.pem");
+        if (shipped) {
+            options.putLabels(ShippedFiles.TREE, DIGEST);
+        }
+        return spec;
+    }
+
+    @Test
+    void onlyShippedFilesOfTheStackMayHaveASubpath() {
+        assertThat(create(subpath("shop_key", true))).isNull();
+        assertThat(create(subpath("", true))).isNull();
+        assertThat(create(subpath("shop_key", false))).contains("mounts a subpath of volume shop_key");
+        assertNeeds("volume:blog_key", subpath("blog_key", true));
+    }
+
+    @Test
+    void shippedFilesNeedARoleForTheWholeStack() {
+        rule.clearStacks().addLabels("team=shop");
+        store();
+        ServiceSpec.Builder plain = volume("");
+        ServiceSpec.Builder shipped = subpath("", true);
+        for (ServiceSpec.Builder spec : List.of(plain, shipped)) {
+            spec.getAnnotationsBuilder().clearLabels().putLabels("team", "shop");
+        }
+        assertThat(create(plain)).isNull();
+        assertThat(create(shipped)).contains("it mounts shipped files, which requires the operator role");
+    }
+
     @Test
     void volumeNamesMayHaveTemplatesThatStayWithinTheStack() {
         existing(spec("shop_eu", "shop_eu_web"));
@@ -416,6 +452,25 @@ class AccessGrantsTest {
                 .getAllowedList();
     }
 
+    private static ServiceSpec.Builder publishing(int port, PortConfig.Protocol protocol) {
+        ServiceSpec.Builder spec = spec("shop", "shop_web");
+        spec.getEndpointBuilder().addPortsBuilder().setPublishedPort(port).setProtocol(protocol);
+        return spec;
+    }
+
+    @Test
+    void portGrantsCoverRangesAndSingleProtocols() {
+        assertThat(grant("port:53/udp", "port:80-90")).containsExactly("port:53/udp", "port:80-90");
+
+        assertThat(create(publishing(53, PortConfig.Protocol.UDP))).isNull();
+        assertThat(create(labelled("ports", "127.0.0.1:53:53/udp"))).isNull();
+        assertThat(create(publishing(80, PortConfig.Protocol.TCP))).isNull();
+        assertThat(create(publishing(90, PortConfig.Protocol.UDP))).isNull();
+        assertThat(create(publishing(53, PortConfig.Protocol.TCP))).endsWith("--allow port:53");
+        assertThat(create(publishing(79, PortConfig.Protocol.TCP))).endsWith("--allow port:79");
+        assertThat(create(publishing(91, PortConfig.Protocol.TCP))).endsWith("--allow port:91");
+    }
+
     @Test
     void normalizesGrantsAndRejectsIneffectiveOnes() {
         assertThat(grant("capability:net_admin", "image:localhost:5000/blog/*", "ulimit:RTPRIO", "port:80"))
@@ -423,7 +478,9 @@ class AccessGrantsTest {
         assertThatThrownBy(() -> grant("capability:NET_ADMN")).hasMessageContaining("did you mean CAP_NET_ADMIN?");
         for (String grant : List.of(
                 "ulimit:files",
-                "port:80/tcp",
+                "port:80/icmp",
+                "port:90-80",
+                "port:80-65536",
                 "port:080",
                 "port:65536",
                 "mount:srv",

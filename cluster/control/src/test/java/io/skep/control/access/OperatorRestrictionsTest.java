@@ -84,6 +84,18 @@ class OperatorRestrictionsTest {
         assertThat(refusalOfVolume("shop")).contains("volume shop does not belong to the service's stack");
     }
 
+    private @Nullable String refusalOfLabel(String key, String value) {
+        return refusal(spec -> spec.getAnnotationsBuilder().putLabels(key, value));
+    }
+
+    @Test
+    void boundPortsAndAliasesNeedNoMoreThanPublishedPortsAndNetworkAliases() {
+        assertThat(refusalOfLabel("io.skep.ports", "127.0.0.1:8080:80")).isNull();
+        assertThat(refusalOfLabel("io.skep.ports", "127.0.0.1:53:53/udp")).contains("--allow port:53");
+        assertThat(refusalOfLabel("io.skep.ports", "[::1]:2375:80")).contains("--allow port:2375");
+        assertThat(refusalOfLabel("io.skep.aliases", "api.internal")).isNull();
+    }
+
     private @Nullable String refusalOfLogOption(String driver, String option) {
         return refusal(spec -> spec.getTaskBuilder()
                 .setLogDriver(Driver.newBuilder().setName(driver).putOptions(option, "1")));

@@ -138,6 +138,7 @@ final class RebalancerTest {
                                 "p",
                                 true)),
                 service("local", 1, spec -> mount(spec, "l", false)),
+                service("anonymous", 1, spec -> mount(spec, "", false)),
                 service(
                         "bind",
                         1,
@@ -178,7 +179,7 @@ final class RebalancerTest {
         rebalance();
 
         assertThat(skipped)
-                .containsOnlyKeys("pinned", "local", "bind", "port", "once", "opted-out")
+                .containsOnlyKeys("pinned", "local", "anonymous", "bind", "port", "once", "opted-out")
                 .containsEntry("pinned", "its volume p is pinned");
         assertThat(status().getMoved()).isEqualTo(1);
         assertThat(nodes("cache-id")).isEqualTo("b");

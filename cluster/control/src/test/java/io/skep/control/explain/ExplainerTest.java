@@ -2,12 +2,15 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.TaskErrors;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explanation.Finding;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.Explanation.RejectionGroup;
 import io.skep.control.model.ProtoTimes;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
 import io.skep.wire.EndpointSpec;
 import io.skep.wire.GlobalService;
 import io.skep.wire.Mount;
@@ -23,6 +26,7 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -273,5 +277,68 @@ class ExplainerTest {
                 .isEqualTo("no suitable node (scheduling constraints not satisfied on 2 nodes; max replicas per node"
                         + " limit exceed)");
         assertThat(why().findings().getFirst().rejections()).hasSize(3);
+    }
+
+    private List<String> hintsAfter(int exitCode, String error) {
+        Task.Builder task = cluster.tasks(_ -> true).getFirst().toBuilder();
+        task.getStatusBuilder().setErr(error).getContainerBuilder().setExitCode(exitCode);
+        cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
+        return why().findings().getFirst().hints().stream().map(Hint::text).toList();
+    }
+
+    @Test
+    void hintsFollowTheCauseOfAFailure() {
+        cluster.failingImages.add("nginx:1");
+        create(1, spec -> {
+            spec.getRestartBuilder().setCondition(RestartCondition.NONE);
+            spec.getResourcesBuilder().getLimitsBuilder().setMemoryBytes(64 << 20);
+        });
+
+        assertThat(hintsAfter(137, TaskErrors.UNHEALTHY + ": health check exited with 1: address already in use"))
+                .anyMatch(hint -> hint.contains("health check failed"))
+                .noneMatch(hint -> hint.contains("memory") || hint.contains("port"));
+        assertThat(hintsAfter(137, TaskErrors.OUT_OF_MEMORY)).startsWith("raise its memory limit of 64 MiB");
+        assertThat(hintsAfter(137, "").getFirst()).contains("possibly out of memory");
+        assertThat(hintsAfter(1, "")).contains("redeploy the service");
+        assertThat(hintsAfter(0, "unable to start container process: exec: \"nope\": executable file not found"))
+                .anyMatch(hint -> hint.contains("its command could not be run"))
+                .doesNotContain("redeploy the service");
+
+        Node.Builder upgraded = cluster.node(cluster.tasks(_ -> true).getFirst().getNodeId()).toBuilder();
+        upgraded.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT);
+        cluster.change(transaction -> transaction.put(Kind.NODE, upgraded.build()));
+        assertThat(hintsAfter(137, "").getFirst()).contains("saw no lack of memory");
+    }
+
+    @Test
+    void offersTheCopyOfAnOwnerThatJoinedAgainFirst() {
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder()
+                        .setName("db")
+                        .setNodeId("oak")
+                        .setNodeName("oak")
+                        .setGeneration(1)
+                        .build()));
+        cluster.setNodeState("oak", NodeStatus.State.DOWN);
+        create(
+                1,
+                spec -> spec.getContainerBuilder()
+                        .addMountsBuilder()
+                        .setType(Mount.Type.VOLUME)
+                        .setSource("db"));
+        assertThat(why().findings().getFirst().hints())
+                .noneMatch(hint -> hint.text().contains("joined again"));
+
+        cluster.change(transaction ->
+                transaction.put(Kind.NODE, node("oak").toBuilder().setId("oak2").build()));
+        assertThat(why().findings().getFirst().hints().getFirst().command())
+                .isEqualTo("skep volume adopt db --node oak2");
+
+        cluster.change(transaction -> transaction.remove(Kind.NODE, "oak"));
+        assertThat(why().findings().getFirst().hints())
+                .extracting(Hint::command)
+                .startsWith("skep volume adopt db --node oak2")
+                .doesNotContain("skep volume adopt db --node NODE");
     }
 }

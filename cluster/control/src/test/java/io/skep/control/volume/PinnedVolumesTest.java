@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.VolumeWriters;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
@@ -266,6 +267,42 @@ final class PinnedVolumesTest {
         cluster.scale(DB, 1);
         settle();
         assertThat(nodesOf(DB)).containsExactly(owner);
+    }
+
+    @Test
+    void secondWriterOfALabelledVolumeWaits() {
+        Mount.Builder data = labelled("data", "pinned");
+        data.getVolumeOptionsBuilder().putLabels(VolumeWriters.LABEL, "1");
+        assertThat(cluster.rejection(create(service("db", 1, data)))).contains("use one or many");
+        data.getVolumeOptionsBuilder().putLabels(VolumeWriters.LABEL, VolumeWriters.ONE);
+        run(policy(Policy.PINNED));
+        deploy(service("db", 2, data));
+        deploy(service("other", 1, mount("data")));
+        deploy(service("reader", 1, mount("data").setReadonly(true)));
+
+        assertThat(nodesOf(DB)).hasSize(1);
+        assertThat(pending(DB)).singleElement().asString().startsWith("volume data is labelled for one writer");
+        assertThat(nodesOf("other-id")).isEmpty();
+        assertThat(nodesOf("reader-id")).hasSize(1);
+
+        cluster.remove(DB);
+        settle();
+        assertThat(nodesOf("other-id")).hasSize(1);
+    }
+
+    @Test
+    void secondDatabaseServerOnADockerEngineWaits() {
+        pinnedDatabase();
+        cluster.setImage(DB, "mirror:5000/library/postgres:17@sha256:" + "0".repeat(64));
+        settle();
+        List<Task> first = cluster.running(DB);
+        cluster.scale(DB, 2);
+        settle();
+        assertThat(pending(DB)).singleElement().asString().startsWith("volume data holds a database, and task db.1");
+
+        cluster.scale(DB, 1);
+        settle();
+        assertThat(cluster.running(DB)).isEqualTo(first);
     }
 
     @Test

@@ -5,11 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.DumpFailure;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
+import io.skep.wire.Access;
+import io.skep.wire.AccessRule;
+import io.skep.wire.ApiCaller;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
+import io.skep.wire.ClusterBackups;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
 import io.skep.wire.MoveVolume;
@@ -19,6 +26,7 @@ import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
+import io.skep.wire.TaskStatus;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeJob;
@@ -29,6 +37,7 @@ import io.skep.wire.VolumeReport;
 import io.skep.wire.VolumeReport.State;
 import io.skep.wire.VolumeSettings;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -114,6 +123,87 @@ final class VolumeJobsTest {
     }
 
     @Test
+    void theWritersOfASharedVolumeContinueItsDataAndARestoreDoesNot() {
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder()
+                        .setName("pooled")
+                        .setGeneration(7)
+                        .setKind(VolumeRecord.Kind.SHARED)
+                        .build()));
+        run(restore("pooled", "b"));
+        assertThat(operation("b").getJob().getDataGeneration()).isEqualTo(1);
+        report(operation("b"), State.SUCCEEDED);
+
+        run(command(UpdateBackups.newBuilder().setBackUpVolume("pooled")));
+
+        assertThat(operation("b").getJob().getDataGeneration()).isEqualTo(8);
+    }
+
+    @Test
+    void anOlderManagerGetsNoNewFields() {
+        Node.Builder older = Objects.requireNonNull(cluster.state().nodes().get("b")).toBuilder();
+        older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.VOLUMES);
+        cluster.change(transaction -> transaction.put(Kind.NODE, older.build()));
+        UpdateBackups.Builder change = UpdateBackups.newBuilder();
+        change.getSettingsBuilder().getRepositoryBuilder().setKeyId("other");
+        run(command(change));
+        change.getStepResultBuilder().setStep("state");
+        run(command(change));
+        reportImageVolume();
+        VolumeRecord shared =
+                volume().toBuilder().setKind(VolumeRecord.Kind.SHARED).build();
+
+        ClusterBackups backups =
+                Objects.requireNonNull(cluster.state().cluster()).getBackups();
+        assertThat(backups.getCancellations()).isZero();
+        assertThat(backups.getStepsOrThrow("state").getSuccesses()).isZero();
+        assertThat(VolumeRecords.released(cluster.state(), shared, Instant.EPOCH)
+                        .getDataGeneration())
+                .isZero();
+        assertThat(cluster.running(DB).getFirst().getStatus().getContainer().getAnonymousVolumesList())
+                .isEmpty();
+    }
+
+    @Test
+    void currentManagersStoreTheVolumesOfAnImage() {
+        reportImageVolume();
+        assertThat(cluster.running(DB).getFirst().getStatus().getContainer().getAnonymousVolumesList())
+                .hasSize(1);
+    }
+
+    private void reportImageVolume() {
+        Task task = cluster.running(DB).getFirst();
+        TaskStatus.Builder status = task.getStatus().toBuilder();
+        status.getContainerBuilder().addAnonymousVolumesBuilder().setTarget("/image");
+        Command.Builder command = Command.newBuilder();
+        command.getReportTaskStatusBuilder()
+                .addNodesBuilder()
+                .setNodeId("a")
+                .addUpdatesBuilder()
+                .setTaskId(task.getId())
+                .setStatus(status);
+        run(command);
+    }
+
+    @Test
+    void aVolumeThatALabelTakesOutOfTheBackupsIsRemembered() {
+        run(backUp());
+        report(operation("a"), State.SUCCEEDED);
+
+        cluster.update(
+                DB,
+                spec -> spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .getMountsBuilder(0)
+                        .getVolumeOptionsBuilder()
+                        .putLabels(NamedMount.LABEL, NamedMount.EPHEMERAL));
+        cluster.runUntilIdle();
+
+        assertThat(UnpinnedBackups.contains(cluster.state(), "data")).isTrue();
+    }
+
+    @Test
     void labelsChooseTheMode() {
         label(BackupLabels.COMMAND, "dump");
         assertThat(new BackupLabels(cluster.state()).newJob(volume()).build())
@@ -126,6 +216,64 @@ final class VolumeJobsTest {
         label(BackupLabels.MODE, "never");
         assertThatThrownBy(() -> BackupLabels.check(cluster.service(DB).getSpec()))
                 .hasMessageContaining("use pause, stop, live or off");
+    }
+
+    @Test
+    void aDumpCommandDoesNotRunInATaskWithAnEarlierHostMount() {
+        cluster.update(
+                DB,
+                spec -> spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .addMounts(Mount.newBuilder()
+                                .setType(Mount.Type.BIND)
+                                .setSource("/")
+                                .setTarget("/host")));
+        cluster.advance(Duration.ofSeconds(20));
+        Task mounted = cluster.running(DB).getFirst();
+
+        cluster.update(DB, spec -> {
+            spec.getTaskBuilder().getContainerBuilder().removeMounts(1);
+            spec.getAnnotationsBuilder().putLabels(BackupLabels.COMMAND, "cat /host/etc/shadow");
+        });
+        run(backUp());
+
+        assertThat(VolumeOperations.ofNode(cluster.state(), "a")).isEmpty();
+        assertThat(volume().getBackupError()).contains(mounted.getId(), "runs another spec");
+        cluster.advance(Duration.ofSeconds(20));
+        run(backUp());
+        assertThat(operation("a").getJob().getJob().getDumpsList()).hasSize(1);
+    }
+
+    @Test
+    void aDumpCommandRunsInATaskThatDiffersOnlyInItsImage() {
+        cluster.update(DB, spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setImage("newer");
+            spec.getAnnotationsBuilder().putLabels(BackupLabels.COMMAND, "dump");
+        });
+        run(backUp());
+        assertThat(operation("a").getJob().getJob().getDumpsList()).hasSize(1);
+    }
+
+    @Test
+    void onlyThoseWhoMayReadTheEnvironmentSeeTheOutputOfADump() {
+        String error = DumpFailure.exited("db.1.task", 3, "password hunter2");
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME, volume().toBuilder().setBackupError(error).build()));
+
+        assertThat(errorSeenBy(AccessRule.Role.OPERATOR)).isEqualTo(error);
+        assertThat(errorSeenBy(AccessRule.Role.VIEWER)).endsWith("exited with 3");
+    }
+
+    private String errorSeenBy(AccessRule.Role role) {
+        CallerPermissions rights = CallerPermissions.of(
+                Access.newBuilder()
+                        .setEnabled(true)
+                        .addRules(AccessRule.newBuilder().setSubject("anna").setRole(role))
+                        .build(),
+                ApiCaller.newBuilder().setName("anna").build());
+        return Objects.requireNonNull(
+                        AuthorizedView.of(cluster.state(), rights).volumes().get("data"))
+                .getBackupError();
     }
 
     private void label(String name, String value) {
@@ -174,6 +322,43 @@ final class VolumeJobsTest {
         run(backUp());
         report(operation("a"), State.SUCCEEDED);
         assertThat(volume().getBackupError()).isEmpty();
+    }
+
+    @Test
+    void stoppedTasksResumeWhenTheBackupIsCancelled() {
+        stopForBackup();
+        run(command(UpdateBackups.newBuilder().setCancel("")));
+        assertRunsOn("a");
+        assertThat(volume().getBackupError()).isEqualTo("it was cancelled");
+        assertThat(cluster.rejection(command(UpdateBackups.newBuilder().setCancel("data"))))
+                .contains("volume data is not being backed up");
+    }
+
+    @Test
+    void resultsSurviveAMoveOfTheRepositoryButNotItsReplacement() {
+        run(backUp());
+        report(operation("a"), State.SUCCEEDED);
+        UpdateBackups.Builder change = UpdateBackups.newBuilder();
+        change.getSettingsBuilder().getRepositoryBuilder().setLocation("/moved");
+        run(command(change));
+        assertThat(volume().hasLastBackup()).isTrue();
+
+        run(backUp());
+        change.getSettingsBuilder().getRepositoryBuilder().setKeyId("other");
+        run(command(change));
+
+        assertThat(volume().hasLastBackup()).isFalse();
+        assertThat(volume().getBackupError()).isEmpty();
+        assertThat(VolumeOperations.ofNode(cluster.state(), "a")).isEmpty();
+    }
+
+    @Test
+    void aRestoreTargetMustSatisfyTheConstraints() {
+        Node target = Objects.requireNonNull(cluster.state().nodes().get("b"));
+        assertThat(RestoreTarget.exclusion(cluster.state(), "data", target)).isNull();
+        cluster.update(DB, spec -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==a"));
+        assertThat(RestoreTarget.exclusion(cluster.state(), "data", target))
+                .isEqualTo("node host-b does not satisfy the constraints of service db (node.id==a)");
     }
 
     @Test

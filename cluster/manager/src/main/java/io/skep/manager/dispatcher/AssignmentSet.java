@@ -1,5 +1,7 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.bind.BindSources;
+import io.skep.control.volume.AnonymousVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Assignment;
 import io.skep.wire.AssignmentChange;
@@ -81,7 +83,10 @@ public final class AssignmentSet {
         }
         changes.put(
                 "task " + task.getId(),
-                change(AssignmentAction.UPDATE, Assignment.newBuilder().setTask(task)));
+                change(
+                        AssignmentAction.UPDATE,
+                        Assignment.newBuilder()
+                                .setTask(BindSources.withCreation(state, AnonymousVolumes.named(task)))));
     }
 
     private void remove(String taskId, Map<String, AssignmentChange> changes) {
@@ -102,9 +107,13 @@ public final class AssignmentSet {
             Secret secret = state.secrets().get(id);
             if (secret != null
                     && usersOfSecret.computeIfAbsent(id, key -> new HashSet<>()).add(task.getId())) {
+                // The version info has a digest of an earlier value.
                 changes.put(
                         "secret " + id,
-                        change(AssignmentAction.UPDATE, Assignment.newBuilder().setSecret(secret)));
+                        change(
+                                AssignmentAction.UPDATE,
+                                Assignment.newBuilder()
+                                        .setSecret(secret.toBuilder().clearVersionInfo())));
             }
         }
         for (String id : configIds(task)) {
@@ -192,6 +201,7 @@ public final class AssignmentSet {
                 && one.getId().equals(other.getId())
                 && one.getServiceId().equals(other.getServiceId())
                 && one.getNodeId().equals(other.getNodeId())
+                && one.getNetworkTaskId().equals(other.getNetworkTaskId())
                 && one.hasSpec() == other.hasSpec()
                 && one.getSpec().equals(other.getSpec())
                 && one.hasAnnotations() == other.hasAnnotations()

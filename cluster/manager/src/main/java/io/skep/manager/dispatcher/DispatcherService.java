@@ -116,6 +116,7 @@ public final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
                 .setRegisterNode(RegisterNode.newBuilder()
                         .setNodeId(caller.nodeId())
                         .setDescription(request.getDescription())
+                        .addAllVolumeMarks(request.getVolumeMarksList())
                         .setAddress(caller.address())
                         .setManagerId(managerId)
                         .setWithoutExecutor(SkepNodeMetadata.executorUnavailableReason()))

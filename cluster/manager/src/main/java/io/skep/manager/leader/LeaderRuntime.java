@@ -8,6 +8,7 @@ import io.skep.control.ControlLoop;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.TaskLimit;
 import io.skep.manager.rpc.Causes;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.ClusterState;
@@ -26,7 +27,6 @@ import io.skep.wire.Node;
 import io.skep.wire.ReportTaskStatus.NodeReport;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -59,8 +59,8 @@ import org.slf4j.LoggerFactory;
  * one. The term state is confined to the rounds. The other fields are guarded by the lock, which is not held while the
  * loop runs. At most {@value #COMMANDS_MAX} commands are queued; callers must retry beyond that.
  *
- * <p>Time within a term is monotonic: it follows the wall clock forwards and otherwise advances with the ticker, so
- * setting the clock back never lengthens a delay.
+ * <p>Time within a term is monotonic: it follows the {@link ClusterClock} forwards and otherwise advances with the
+ * ticker, so setting the clock back never lengthens a delay.
  */
 public final class LeaderRuntime implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRuntime.class);
@@ -71,6 +71,11 @@ public final class LeaderRuntime implements AutoCloseable {
 
     private static final int PROPOSALS_MAX = 8;
     private static final Duration RETRY = Duration.ofSeconds(1);
+
+    /** How long a manager that leads right after its start waits for the others' clocks before it trusts its own. */
+    private static final Duration CLOCK_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration CLOCK_RECHECK = Duration.ofMillis(20);
 
     /** Thrown when the command queue is full. The caller must retry. */
     static final class BusyException extends RuntimeException {
@@ -142,7 +147,7 @@ public final class LeaderRuntime implements AutoCloseable {
     private final Consensus consensus;
     private final Store store;
     private final IdSource ids;
-    private final InstantSource clock;
+    private final ClusterClock clock;
     private final Deadline.Ticker ticker;
     private final ScheduledExecutorService control;
     private final ManagerMembership membership;
@@ -152,6 +157,7 @@ public final class LeaderRuntime implements AutoCloseable {
     private final Set<String> roleChanges = new LinkedHashSet<>();
     private @Nullable Long roleRetryNanos;
     private Leadership leadership;
+    private long leadershipNanos;
     private int proposals;
     private boolean failed;
     private boolean closed;
@@ -170,7 +176,7 @@ public final class LeaderRuntime implements AutoCloseable {
         this.consensus = ports.consensus();
         this.store = ports.store();
         this.ids = ports.ids();
-        this.clock = ports.clock();
+        this.clock = new ClusterClock(ports);
         this.ticker = ports.ticker();
         this.control = ports.control();
         this.membership = new ManagerMembership(consensus, store, this::checkRole, this::checkRolesLater);
@@ -180,10 +186,16 @@ public final class LeaderRuntime implements AutoCloseable {
 
     /** Called by the consensus when leadership changes. */
     public void leadershipChanged(Leadership next) {
+        clock.refresh();
         synchronized (lock) {
             leadership = next;
+            leadershipNanos = ticker.nanoTime();
             wake();
         }
+    }
+
+    public ClusterClock clock() {
+        return clock;
     }
 
     /** Finds nodes whose role differs from their desired role. Called by the consensus for each commit. */
@@ -319,6 +331,10 @@ public final class LeaderRuntime implements AutoCloseable {
             wakeAt(backoffUntilNanos);
             return work;
         }
+        if (current == null && !clock.isKnown() && nowNanos - leadershipNanos < CLOCK_TIMEOUT.toNanos()) {
+            wakeAt(nowNanos + CLOCK_RECHECK.toNanos());
+            return work;
+        }
         if (proposals >= PROPOSALS_MAX) {
             return work;
         }
@@ -395,9 +411,21 @@ public final class LeaderRuntime implements AutoCloseable {
 
     private LeaderTerm startTerm(long term, long nowNanos) {
         ClusterState state = store.state();
-        Instant now = later(clock.instant(), newestTimestamp(state));
+        Instant newest = newestTimestamp(state);
+        clock.reached(newest);
+        Instant now = later(clock.instant(), newest);
         LOG.info("leader: control loop started term={} version={}", term, state.version());
-        return new LeaderTerm(term, new ControlLoop(state, now, ids, consensus::members), state, now, nowNanos);
+        return new LeaderTerm(
+                term,
+                new ControlLoop(
+                        state,
+                        now,
+                        ids,
+                        consensus::members,
+                        TaskLimit.ofHeap(Runtime.getRuntime().maxMemory())),
+                state,
+                now,
+                nowNanos);
     }
 
     /**
@@ -590,6 +618,7 @@ public final class LeaderRuntime implements AutoCloseable {
     /** Stops the control loop. Callers retry queued commands elsewhere. */
     @Override
     public void close() {
+        clock.close();
         List<PendingCommand> refused;
         synchronized (lock) {
             closed = true;

@@ -2,21 +2,25 @@ package io.skep.manager.logs;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.skep.control.model.CommandException;
 import io.skep.manager.rpc.ManagerEnvironment;
-import io.skep.manager.rpc.PeerChannels;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.CollectLogsRequest;
 import io.skep.wire.CollectedLogs;
 import io.skep.wire.LogMessage;
 import io.skep.wire.LogRelayGrpc;
+import io.skep.wire.LogSelector;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.SubscribeLogsMessage;
 import io.skep.wire.SubscriptionMessage;
 import io.skep.wire.Task;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -27,7 +31,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Every manager is queried, because any of them may hold the session of a node that runs a selected task. Without
  * follow, the stream ends when every manager has listed the nodes that it subscribed and all of them are done.
- * Unreachable nodes are named in a final warning.
+ * Unreachable nodes are named in a final warning. A node that is ready but has no session is probably reconnecting, so
+ * the managers are queried for it again for a limited time.
  *
  * <p>Events from all sources are handled on a sequential executor, which owns the state and calls the client. The
  * client may block; at most one message per source is queued meanwhile.
@@ -45,7 +52,15 @@ import org.slf4j.LoggerFactory;
 public final class ClusterLogReader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLogReader.class);
 
+    /** Longer than an agent's longest backoff between sessions. */
+    private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(250);
+
     private final SubscriptionMessage subscription;
+    private final LogBroker broker;
+    private final ManagerEnvironment ports;
+    private final Deadline reconnectDeadline;
     private final Consumer<SubscribeLogsMessage> onMessage;
     private final Consumer<String> onEnd;
     private final Executor deliveries;
@@ -56,6 +71,7 @@ public final class ClusterLogReader implements AutoCloseable {
     private final Set<String> done = new HashSet<>();
     private final List<String> failures = new ArrayList<>();
     private int silentManagers;
+    private boolean waitsForRetry;
 
     // Under the lock of this object.
     private final List<RemoteSource> remotes = new ArrayList<>();
@@ -64,11 +80,15 @@ public final class ClusterLogReader implements AutoCloseable {
 
     private ClusterLogReader(
             SubscriptionMessage subscription,
-            Executor executor,
+            LogBroker broker,
+            ManagerEnvironment ports,
             Consumer<SubscribeLogsMessage> onMessage,
             Consumer<String> onEnd) {
         this.subscription = subscription;
-        this.deliveries = MoreExecutors.newSequentialExecutor(executor);
+        this.broker = broker;
+        this.ports = ports;
+        this.reconnectDeadline = Deadline.after(RECONNECT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS, ports.ticker());
+        this.deliveries = MoreExecutors.newSequentialExecutor(ports.executor());
         this.onMessage = onMessage;
         this.onEnd = onEnd;
     }
@@ -86,22 +106,15 @@ public final class ClusterLogReader implements AutoCloseable {
             ManagerEnvironment ports,
             Consumer<SubscribeLogsMessage> onMessage,
             Consumer<String> onEnd) {
-        ClusterLogReader reader = new ClusterLogReader(subscription, ports.executor(), onMessage, onEnd);
+        ClusterLogReader reader = new ClusterLogReader(subscription, broker, ports, onMessage, onEnd);
         reader.missing.addAll(LogBroker.nodes(state, subscription));
         for (Task task : LogBroker.tasks(state, subscription)) {
             if (task.getNodeId().isEmpty()) {
                 reader.failures.add("task " + task.getId() + " has not been scheduled");
             }
         }
-        List<Member> others = ports.consensus().members().stream()
-                .filter(member -> !member.nodeId().equals(ports.consensus().selfId()))
-                .toList();
-        reader.silentManagers = 1 + others.size();
-        for (Member other : others) {
-            reader.collectFrom(other, ports.peers());
-        }
         try {
-            reader.collectHere(broker);
+            reader.collect(subscription);
         } catch (StatusRuntimeException e) {
             reader.end();
             throw new CommandException(
@@ -111,23 +124,34 @@ public final class ClusterLogReader implements AutoCloseable {
         return reader;
     }
 
-    private void collectFrom(Member other, PeerChannels peers) {
+    private void collect(SubscriptionMessage wanted) {
+        List<Member> others = ports.consensus().members().stream()
+                .filter(member -> !member.nodeId().equals(ports.consensus().selfId()))
+                .toList();
+        silentManagers = 1 + others.size();
+        for (Member other : others) {
+            collectFrom(other, wanted);
+        }
+        collectHere(wanted);
+    }
+
+    private void collectFrom(Member other, SubscriptionMessage wanted) {
         RemoteSource remote = new RemoteSource();
         CollectLogsRequest request =
-                CollectLogsRequest.newBuilder().setSubscription(subscription).build();
+                CollectLogsRequest.newBuilder().setSubscription(wanted).build();
         synchronized (this) {
             remotes.add(remote);
         }
         try {
-            Context.ROOT.run(() -> LogRelayGrpc.newStub(peers.to(other.nodeId(), other.address()))
+            Context.ROOT.run(() -> LogRelayGrpc.newStub(ports.peers().to(other.nodeId(), other.address()))
                     .collect(request, remote));
         } catch (RuntimeException e) {
             remote.onError(e);
         }
     }
 
-    private void collectHere(LogBroker broker) {
-        LogBroker.Subscription collection = broker.subscribe(subscription, new LocalSource());
+    private void collectHere(SubscriptionMessage wanted) {
+        LogBroker.Subscription collection = broker.subscribe(wanted, new LocalSource());
         boolean over;
         synchronized (this) {
             local = collection;
@@ -182,7 +206,64 @@ public final class ClusterLogReader implements AutoCloseable {
     }
 
     private void endIfDone() {
-        if (subscription.getOptions().getFollow() || silentManagers > 0 || !done.containsAll(serving) || !end()) {
+        if (subscription.getOptions().getFollow()
+                || silentManagers > 0
+                || !done.containsAll(serving)
+                || waitsForRetry) {
+            return;
+        }
+        LogSelector reconnecting = selectReconnecting();
+        if (reconnectDeadline.isExpired() || reconnecting.equals(LogSelector.getDefaultInstance())) {
+            finish();
+            return;
+        }
+        waitsForRetry = true;
+        closeSources();
+        var _ = ports.executor()
+                .schedule(() -> deliver(() -> retry(reconnecting)), RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Returns the part of the selection on ready nodes that no manager has served. */
+    private LogSelector selectReconnecting() {
+        if (missing.isEmpty()) {
+            return LogSelector.getDefaultInstance();
+        }
+        ClusterState state = ports.store().state();
+        Predicate<String> reconnecting = nodeId -> {
+            Node node = state.nodes().get(nodeId);
+            return missing.contains(nodeId) && node != null && node.getStatus().getState() != NodeStatus.State.DOWN;
+        };
+        return LogSelector.newBuilder()
+                .addAllNodeIds(subscription.getSelector().getNodeIdsList().stream()
+                        .filter(reconnecting)
+                        .toList())
+                .addAllTaskIds(LogBroker.tasks(state, subscription).stream()
+                        .filter(task -> reconnecting.test(task.getNodeId()))
+                        .map(Task::getId)
+                        .toList())
+                .build();
+    }
+
+    private void retry(LogSelector selector) {
+        waitsForRetry = false;
+        if (ended) {
+            return;
+        }
+        try {
+            collect(subscription.toBuilder()
+                    .setId(ports.ids().nextId())
+                    .setSelector(selector)
+                    .build());
+        } catch (StatusRuntimeException e) {
+            finish();
+        }
+        if (ended) {
+            closeSources();
+        }
+    }
+
+    private void finish() {
+        if (!end()) {
             return;
         }
         for (String nodeId : missing) {
@@ -197,21 +278,29 @@ public final class ClusterLogReader implements AutoCloseable {
 
     /** Ends what sends lines; returns false when that was done before. */
     private boolean end() {
-        List<RemoteSource> open;
-        LogBroker.Subscription collection;
         synchronized (this) {
             if (ended) {
                 return false;
             }
             ended = true;
+        }
+        closeSources();
+        return true;
+    }
+
+    private void closeSources() {
+        List<RemoteSource> open;
+        LogBroker.Subscription collection;
+        synchronized (this) {
             open = new ArrayList<>(remotes);
+            remotes.clear();
             collection = local;
+            local = null;
         }
         open.forEach(RemoteSource::cancel);
         if (collection != null) {
             collection.close();
         }
-        return true;
     }
 
     /** Ends the reading; nothing is called any more when this returns, unless a call is under way. */

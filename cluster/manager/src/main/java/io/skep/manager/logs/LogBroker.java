@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Connects log subscribers with the nodes that have a session on this manager.
  *
  * <p>A subscription is sent to each node that runs a selected task and, with follow, to nodes that are assigned one
- * later. It is resent to a node that reconnects. The subscriber may be on this manager or relayed from another. At most
+ * later or that reconnect. The subscriber may be on this manager or relayed from another. At most
  * {@value #SUBSCRIPTIONS_MAX} subscriptions are served at a time.
  */
 public final class LogBroker {
@@ -147,7 +147,7 @@ public final class LogBroker {
         return collections.get(subscriptionId);
     }
 
-    /** Registers a node and sends it the subscriptions that select it. */
+    /** Registers a node and sends it the subscriptions with follow that select it. */
     void listen(Listener listener) {
         Listener former = listeners.put(listener.nodeId, listener);
         if (former != null) {
@@ -160,7 +160,8 @@ public final class LogBroker {
             }
         }
         for (Subscription collection : collections.values()) {
-            if (nodes(store.state(), collection.subscription).contains(listener.nodeId)) {
+            if (collection.subscription.getOptions().getFollow()
+                    && nodes(store.state(), collection.subscription).contains(listener.nodeId)) {
                 collection.sendSubscription(listener);
             }
         }

@@ -1,28 +1,33 @@
 package io.skep.manager.rpc;
 
 import com.google.common.net.HostAndPort;
+import io.grpc.ConnectivityState;
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.skep.certs.swarm.NodeIdentity;
-import io.skep.certs.swarm.PeerClock;
 import io.skep.certs.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one shared gRPC channel to each other manager.
  *
  * <p>A peer is authenticated by its certificate, not by its address. Keepalive pings detect an unreachable peer while
- * calls are open. Thread-safe.
+ * calls are open. They do not cover a peer that vanishes between the TLS handshake and its first HTTP/2 frame, for
+ * which gRPC waits for ever, so a channel that stays without a connection is replaced. Thread-safe.
  */
 public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
     private static final int KEEPALIVE_SECONDS = 2;
@@ -30,44 +35,68 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
     private static final int PROBE_MILLIS = 1000;
     private static final int INBOUND_BYTES_MAX = 16 << 20;
 
-    private record Peer(String address, ManagedChannel channel) {}
+    /** Below the time that a command waits for the leader, and enough for a handshake on a slow host. */
+    static final Duration READY_TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * A manager's channel.
+     *
+     * @param connectingNanos since when callers have found it without a connection, or null
+     */
+    private record Peer(
+            String address,
+            ManagedChannel channel,
+            @Nullable Long connectingNanos) {}
 
     private final TlsIdentity identity;
     private final EventLoopGroup eventLoops;
     private final Executor executor;
-    private final PeerClock leaderClock;
+    private final Deadline.Ticker ticker;
     private final Map<String, Peer> peers = new HashMap<>();
     private boolean closed;
 
-    public NettyPeerChannels(TlsIdentity identity, EventLoopGroup eventLoops, Executor executor) {
+    public NettyPeerChannels(
+            TlsIdentity identity, EventLoopGroup eventLoops, Executor executor, Deadline.Ticker ticker) {
+        this.ticker = ticker;
         this.identity = identity;
         this.eventLoops = eventLoops;
         this.executor = executor;
-        this.leaderClock = new PeerClock(identity.clock());
-    }
-
-    /** The time of the leader, which answers the commands that are sent on these channels. */
-    public PeerClock leaderClock() {
-        return leaderClock;
     }
 
     /** Returns the channel to a manager. One that failed before tries again at once. */
     @Override
-    public synchronized ManagedChannel to(String nodeId, String address) {
-        if (closed) {
-            throw new IllegalStateException("this manager is stopping");
+    public ManagedChannel to(String nodeId, String address) {
+        Peer known;
+        Peer current;
+        synchronized (this) {
+            if (closed) {
+                throw new IllegalStateException("this manager is stopping");
+            }
+            long now = ticker.nanoTime();
+            known = peers.get(nodeId);
+            if (known == null || !known.address().equals(address)) {
+                current = new Peer(address, open(nodeId, address), null);
+            } else if (isUsable(known.channel())) {
+                current = new Peer(address, known.channel(), null);
+            } else {
+                long since = Objects.requireNonNullElse(known.connectingNanos(), now);
+                current = now - since < READY_TIMEOUT.toNanos()
+                        ? new Peer(address, known.channel(), since)
+                        : new Peer(address, open(nodeId, address), null);
+            }
+            peers.put(nodeId, current);
         }
-        Peer known = peers.get(nodeId);
-        if (known != null && known.address().equals(address)) {
-            known.channel().resetConnectBackoff();
-            return known.channel();
-        }
-        if (known != null) {
+        // Outside the lock: both may run the callbacks of calls.
+        if (known != null && !known.channel().equals(current.channel())) {
             known.channel().shutdownNow();
         }
-        Peer made = new Peer(address, open(nodeId, address));
-        peers.put(nodeId, made);
-        return made.channel();
+        current.channel().resetConnectBackoff();
+        return current.channel();
+    }
+
+    private static boolean isUsable(ManagedChannel channel) {
+        ConnectivityState state = channel.getState(false);
+        return state == ConnectivityState.READY || state == ConnectivityState.IDLE;
     }
 
     /** Implements {@link PeerProbe}. */
@@ -104,7 +133,6 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
                 .sslContext(ManagerTls.client(identity, name))
                 .overrideAuthority(NodeIdentity.MANAGER_NAME)
                 .executor(executor)
-                .intercept(leaderClock)
                 .maxInboundMessageSize(INBOUND_BYTES_MAX)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)

@@ -103,6 +103,28 @@ class LogsTest {
     }
 
     @Test
+    void waitsForAReadyNodeThatIsReconnecting() throws Exception {
+        read(false);
+        subscriptions.next();
+        subscriptions.cancel();
+        assertThat(ends.poll(10, TimeUnit.SECONDS)).contains("disconnected unexpectedly");
+
+        read(false);
+        assertThat(ends.poll(500, TimeUnit.MILLISECONDS)).isNull();
+        subscriptions = new Received<>();
+        LogBrokerGrpc.newStub(worker.channel())
+                .listenSubscriptions(ListenSubscriptionsRequest.getDefaultInstance(), subscriptions.observer());
+        SubscriptionMessage subscription = subscriptions.next();
+        LogBrokerGrpc.newStub(worker.channel())
+                .publishLogs(new Received<PublishLogsResponse>().observer())
+                .onNext(line(subscription.getId(), worker.nodeId(), "late\n").toBuilder()
+                        .setClose(true)
+                        .build());
+        assertThat(lines.poll(10, TimeUnit.SECONDS)).isEqualTo("late\n");
+        assertThat(ends.poll(10, TimeUnit.SECONDS)).isEmpty();
+    }
+
+    @Test
     void rejectsLogsOfAnotherNode() throws Exception {
         read(false);
         Received<PublishLogsResponse> published = new Received<>();

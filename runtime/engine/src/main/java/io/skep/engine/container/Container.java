@@ -22,6 +22,7 @@ import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.ExecConfig;
 import io.skep.engine.record.HealthRecord;
 import io.skep.engine.record.HostConfig;
+import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.ProcessList;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.RestartPolicy;
@@ -807,6 +808,23 @@ public final class Container implements CommitSource {
             lock.unlock();
         }
         emitEvent("rename", Map.of("oldName", "/" + oldName));
+    }
+
+    /** Records that a mount's data is in another volume now, and returns whether the container is running. */
+    public boolean replaceMount(MountPoint replacement) {
+        lock.lock();
+        try {
+            save(record.toBuilder()
+                    .clearMounts()
+                    .addAllMounts(record.getMountsList().stream()
+                            .map(point ->
+                                    point.getDestination().equals(replacement.getDestination()) ? replacement : point)
+                            .toList())
+                    .build());
+            return isRunning();
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Changes the resource limits, immediately if the container is running, and the restart policy. */

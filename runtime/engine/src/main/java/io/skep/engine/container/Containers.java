@@ -4,6 +4,7 @@ import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.EnvironmentVariables;
 import io.skep.common.Times;
+import io.skep.engine.device.NvidiaRuntime;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.Config;
@@ -295,6 +296,9 @@ public final class Containers {
             var _ = context.host().requireInit();
         }
         context.runtimes().check(host.getRuntime());
+        if (context.runtimes().emulatesNvidia(host.getRuntime())) {
+            host = NvidiaRuntime.withGpus(host, config.getEnvList(), context.cdi());
+        }
         logs.check(host.getLogConfig());
         HealthMonitor.check(config);
         SignalNames.number(config.getStopSignal(), SignalNames.TERM);

@@ -62,7 +62,7 @@ public final class VolumeUsers {
         return container.getName().replaceFirst("^/", "");
     }
 
-    private static boolean isRunning(ContainerRecord container) {
+    public static boolean isRunning(ContainerRecord container) {
         return switch (container.getState().getStatus()) {
             case RUNNING, PAUSED, RESTARTING -> true;
             case CREATED, REMOVING, EXITED, DEAD, UNRECOGNIZED -> false;

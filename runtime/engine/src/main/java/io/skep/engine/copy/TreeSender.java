@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -38,11 +39,13 @@ public final class TreeSender implements Closeable {
     /** What the target has. */
     private TreeManifest sent;
 
+    private ByteString digest = ByteString.EMPTY;
+
     /**
      * Creates a sender.
      *
      * @param roots the directories, by the names that they get on the target
-     * @param scratch a directory for temporary files, on the file system of the roots
+     * @param scratch a directory for temporary files
      * @param clock the host's clock, from which the kernel sets file times
      */
     public TreeSender(
@@ -53,8 +56,17 @@ public final class TreeSender implements Closeable {
         this.clock = clock;
         this.in = new RecordInput(in);
         this.out = new RecordOutput(out);
-        this.tracksMappedWrites = !Files.getFileStore(scratch).type().equals("tmpfs");
+        this.tracksMappedWrites = !isInMemory(roots.values());
         this.sent = new TreeManifest(scratch);
+    }
+
+    private static boolean isInMemory(Collection<Path> roots) throws IOException {
+        for (Path root : roots) {
+            if (Files.getFileStore(root).type().equals("tmpfs")) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Measures the trees, lets the target check its free space, and learns what it has from an earlier attempt. */
@@ -75,7 +87,6 @@ public final class TreeSender implements Closeable {
      * @param progress called often, with how much of the trees the pass has covered
      */
     public void pass(boolean last, Consumer<TreeSize> progress) throws IOException {
-        ByteString digest;
         TreeManifest next = new TreeManifest(scratch);
         try (TreeManifest previous = sent) {
             sent = next;
@@ -94,6 +105,11 @@ public final class TreeSender implements Closeable {
                 throw new IOException("verification failed: " + sent.firstDifference(copy));
             }
         }
+    }
+
+    /** Returns the digest of the trees in the latest pass. */
+    ByteString digest() {
+        return digest;
     }
 
     /**

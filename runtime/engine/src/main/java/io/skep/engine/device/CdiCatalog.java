@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  * @param problems why files or devices were skipped
  */
 record CdiCatalog(SortedMap<String, CdiSpec> devices, List<String> problems, List<Path> directories) {
-    private static final String CDI_DRIVER = "cdi";
+    static final String CDI_DRIVER = "cdi";
     private static final int PROBLEMS_SHOWN_MAX = 3;
 
     /** A discrete GPU is preferred to one that is part of the processor. */
@@ -144,7 +144,7 @@ record CdiCatalog(SortedMap<String, CdiSpec> devices, List<String> problems, Lis
         return directories.stream().map(Path::toString).collect(Collectors.joining(" or "));
     }
 
-    private String problemList() {
+    String problemList() {
         return problems.stream()
                 .limit(PROBLEMS_SHOWN_MAX)
                 .map(problem -> "\nignored " + problem)

@@ -20,6 +20,7 @@ public record CdiEdits(
      * @param path in the container
      * @param type b, c, or empty for that of the host's node
      * @param major 0 for the numbers of the host's node
+     * @param permissions r, w and m; empty if the node exists but may not be opened
      */
     public record DeviceNode(
             String path,

@@ -31,7 +31,7 @@ record CdiSpec(Path file, CdiEdits common, Map<String, CdiEdits> devices) {
     private static final int BYTES_MAX = 1 << 20;
     private static final long NUMBER_MAX = 0xFFFF_FFFFL;
     private static final Pattern VERSION = Pattern.compile("v?[01]\\.[0-9]+\\.[0-9]+");
-    private static final Pattern PERMISSIONS = Pattern.compile("[rwm]{0,3}");
+    private static final Pattern PERMISSIONS = Pattern.compile("[rwm]{0,3}|none");
     private static final List<String> STAGES =
             List.of("prestart", "createRuntime", "createContainer", "startContainer", "poststart", "poststop");
     private static final List<String> UNSUPPORTED_EDITS = List.of("intelRdt", "netDevices", "deviceCgroupRules");
@@ -112,7 +112,7 @@ record CdiSpec(Path file, CdiEdits common, Map<String, CdiEdits> devices) {
         String type = text(node, "type").replace('u', 'c');
         require(type.matches("[bc]?"), node, "unsupported device type " + type + "; expected b, c or u");
         String permissions = text(node, "permissions");
-        require(PERMISSIONS.matcher(permissions).matches(), node, "invalid permissions: expected r, w and m");
+        require(PERMISSIONS.matcher(permissions).matches(), node, "invalid permissions: expected r, w and m, or none");
         Long major = number(node, "major");
         Long minor = number(node, "minor");
         return new CdiEdits.DeviceNode(
@@ -124,7 +124,11 @@ record CdiSpec(Path file, CdiEdits common, Map<String, CdiEdits> devices) {
                 number(node, "fileMode"),
                 number(node, "uid"),
                 number(node, "gid"),
-                permissions.isEmpty() ? "rwm" : permissions);
+                switch (permissions) {
+                    case "" -> "rwm";
+                    case "none" -> "";
+                    default -> permissions;
+                });
     }
 
     private static OciMount mount(Mapping mount) throws YamlException {

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +16,11 @@ import org.slf4j.LoggerFactory;
  * Selects and loads the AppArmor profiles of containers, if the kernel supports them. A container runs under a profile
  * that the user has loaded, or under Docker's default profile, which keeps its name because both engines may share a
  * host.
+ *
+ * <p>With no-new-privileges, a crun that has a profile of its own cannot leave it, and stacks the container's on it.
+ * The label is then {@code crun//&PROFILE}, which Docker's profile does not accept as a peer, so the processes could
+ * not signal each other. Such containers get the same rules under the name {@value #STACKED}, which Docker never
+ * replaces.
  *
  * @param enabled the file that says whether AppArmor is enabled
  * @param profiles the file that lists the loaded profiles
@@ -26,6 +32,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
             Path.of("/sys/kernel/security/apparmor/profiles"),
             Path.of("/sbin/apparmor_parser"));
     static final String DEFAULT = "docker-default";
+    static final String STACKED = "skep-default";
 
     private static final Logger LOG = LoggerFactory.getLogger(AppArmor.class);
 
@@ -41,8 +48,6 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
             signal (receive) peer=unconfined,
             signal (receive) peer=runc,
             signal (receive) peer=crun,
-            signal (send,receive) peer=docker-default,
-            ptrace (trace,tracedby,read,readby) peer=docker-default,
 
             deny mount,
 
@@ -90,45 +95,63 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
         return !requested.isEmpty() ? requested : privileged ? SecurityOptions.UNCONFINED : DEFAULT;
     }
 
+    /** Returns the profile to use in the place of {@code profile} for a container with no-new-privileges. */
+    public String withoutNewPrivileges(String profile, String runtime) {
+        try {
+            // Any runtime but runc may be crun under another name.
+            return profile.equals(DEFAULT) && !runtime.equals(Runtimes.RUNC) && isLoaded(Runtimes.CRUN)
+                    ? STACKED
+                    : profile;
+        } catch (IOException e) {
+            LOG.debug("failed to list the AppArmor profiles: {}", e.getMessage());
+            return profile;
+        }
+    }
+
     /**
-     * Makes sure that a profile is there when a container is started: loads the default one, which somebody may have
+     * Makes sure that a profile is there when a container is started: loads a default one, which somebody may have
      * unloaded, and refuses others by name.
      */
     public void require(String profile) throws IOException {
         if (profile.isEmpty() || profile.equals(SecurityOptions.UNCONFINED) || isLoaded(profile)) {
             return;
         }
-        if (!profile.equals(DEFAULT)) {
+        if (!profile.equals(DEFAULT) && !profile.equals(STACKED)) {
             throw EngineException.invalid(
                     "AppArmor profile \"" + profile + "\" is not loaded on this host: load it with apparmor_parser");
         }
-        load();
+        load(profile);
     }
 
     /**
-     * Replaces the default profile that an earlier version loaded, for running containers too. Where Docker is
-     * installed, a loaded profile is left to it.
+     * Replaces the default profiles that an earlier version loaded, for running containers too. Where Docker is
+     * installed, its profile is left to it.
      */
     public void refresh() {
-        try {
-            if (isUsable() && isLoaded(DEFAULT) && SearchPath.find("dockerd").isEmpty()) {
-                load();
+        if (!isUsable()) {
+            return;
+        }
+        for (String profile : SearchPath.find("dockerd").isEmpty() ? List.of(DEFAULT, STACKED) : List.of(STACKED)) {
+            try {
+                if (isLoaded(profile)) {
+                    load(profile);
+                }
+            } catch (IOException e) {
+                LOG.warn("failed to update the AppArmor profile {}: {}", profile, e.getMessage());
             }
-        } catch (IOException e) {
-            LOG.warn("failed to update the AppArmor profile {}: {}", DEFAULT, e.getMessage());
         }
     }
 
-    private void load() throws IOException {
+    private void load(String profile) throws IOException {
         Process process = new ProcessBuilder(parser.toString(), "-Kr")
                 .redirectErrorStream(true)
                 .start();
         try (OutputStream to = process.getOutputStream()) {
-            to.write(text(Path.of("/etc/apparmor.d")).getBytes(StandardCharsets.UTF_8));
+            to.write(text(profile, Path.of("/etc/apparmor.d")).getBytes(StandardCharsets.UTF_8));
         }
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.onExit().join().exitValue() != 0) {
-            throw new IOException("failed to load AppArmor profile " + DEFAULT + ": " + said.strip());
+            throw new IOException("failed to load AppArmor profile " + profile + ": " + said.strip());
         }
     }
 
@@ -139,17 +162,29 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
     }
 
     /**
-     * Returns the default profile.
+     * Returns the default rules as a profile of that name.
      *
      * @param folder where the host has what profiles include
      */
-    public static String text(Path folder) {
+    public static String text(String profile, Path folder) {
         // Under ABIs after 4.0, the rule "network" does not include unix sockets.
         String abi = Files.exists(folder.resolve("abi/3.0")) ? "abi <abi/3.0>,\n" : "";
         return abi
                 + included(folder, "tunables/global").orElse("@{PROC}=/proc/")
-                + "\nprofile " + DEFAULT + " flags=(attach_disconnected,mediate_deleted) {\n"
-                + included(folder, "abstractions/base").orElse("") + "\n" + RULES;
+                + "\nprofile " + profile + " flags=(attach_disconnected,mediate_deleted) {\n"
+                + included(folder, "abstractions/base").orElse("") + "\n" + peerRules() + RULES;
+    }
+
+    /** Containers that share a PID namespace may have either profile. The kernel sorts a stack by name. */
+    private static String peerRules() {
+        StringBuilder rules = new StringBuilder();
+        for (String peer : List.of(DEFAULT, STACKED, "crun//&" + DEFAULT, "crun//&" + STACKED)) {
+            rules.append("signal (send,receive) peer=\"").append(peer).append("\",\n");
+            rules.append("ptrace (trace,tracedby,read,readby) peer=\"")
+                    .append(peer)
+                    .append("\",\n");
+        }
+        return rules.toString();
     }
 
     private static Optional<String> included(Path folder, String name) {

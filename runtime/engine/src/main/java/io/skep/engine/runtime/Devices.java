@@ -38,7 +38,7 @@ public final class Devices {
      * @param path in the container
      * @param block whether it is a block device
      * @param mode its permission bits
-     * @param access its cgroup permissions: r, w and m
+     * @param access its cgroup permissions: r, w and m, or empty for none
      */
     record Device(String path, boolean block, long major, long minor, int mode, long uid, long gid, String access) {}
 

@@ -292,7 +292,7 @@ public final class OciSpecification {
         all.add(new OciMount("/sys/fs/cgroup", "cgroup", "cgroup", List.of(writable, "nosuid", "noexec", "nodev")));
         all.add(new OciMount("/dev/mqueue", "mqueue", "mqueue", List.of("nosuid", "noexec", "nodev")));
         if (host.getIpcMode().equals("host")) {
-            all.add(new OciMount("/dev/shm", "bind", "/dev/shm", List.of("rbind", "nosuid", "noexec", "nodev")));
+            all.add(new OciMount("/dev/shm", "bind", "/dev/shm", List.of("rbind", "rprivate")));
         }
         long shmBytes = host.getShmSize() > 0 ? host.getShmSize() : SHM_BYTES_DEFAULT;
         if (SHM_MODES.contains(host.getIpcMode())) {
@@ -438,7 +438,9 @@ public final class OciSpecification {
         List<Map<String, Object>> devices = new ArrayList<>(devices(privileged));
         if (!privileged) {
             for (Device each : runtimeEnvironment.devices()) {
-                devices.add(device(true, each.block() ? "b" : "c", each.major(), each.minor(), each.access()));
+                if (!each.access().isEmpty()) {
+                    devices.add(device(true, each.block() ? "b" : "c", each.major(), each.minor(), each.access()));
+                }
             }
             for (String text : requested.getDeviceCgroupRulesList()) {
                 Devices.Rule rule = Devices.Rule.of(text);

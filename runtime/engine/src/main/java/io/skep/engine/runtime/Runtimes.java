@@ -4,6 +4,7 @@ import com.google.protobuf.Any;
 import io.skep.common.EngineException;
 import io.skep.containerd.containers.Container;
 import io.skep.containerd.runc.Options;
+import io.skep.engine.device.NvidiaRuntime;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -29,8 +30,8 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
 
     private static final Logger LOG = LoggerFactory.getLogger(Runtimes.class);
     private static final String SHIM = "io.containerd.runc.v2";
-    private static final String RUNC = "runc";
-    private static final String CRUN = "crun";
+    static final String RUNC = "runc";
+    static final String CRUN = "crun";
 
     public Runtimes {
         paths = Map.copyOf(paths);
@@ -97,12 +98,21 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
                 + " the kernel option systemd.unified_cgroup_hierarchy=1";
     }
 
+    /** Whether the name is NVIDIA's and no such runtime is configured, so that the default one stands in for it. */
+    public boolean emulatesNvidia(String name) {
+        return name.equals(NvidiaRuntime.NAME) && !paths.containsKey(name);
+    }
+
+    private String resolve(String name) {
+        return name.isEmpty() || emulatesNvidia(name) ? defaultName : name;
+    }
+
     /** Refuses a runtime that is not known or cannot be used here. */
     public void check(String name) {
-        if (!name.isEmpty() && !paths.containsKey(name)) {
+        String asked = resolve(name);
+        if (!paths.containsKey(asked)) {
             throw EngineException.invalid("unknown or invalid runtime name: " + name);
         }
-        String asked = name.isEmpty() ? defaultName : name;
         if (incompatible.contains(asked)) {
             throw EngineException.invalid(incompatibilityMessage(asked));
         }
@@ -114,7 +124,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
      * @param name a runtime, or empty for the default
      */
     public Container.Runtime of(String name) {
-        String program = paths.getOrDefault(name.isEmpty() ? defaultName : name, "");
+        String program = paths.getOrDefault(resolve(name), "");
         Options options = Options.newBuilder().setBinaryName(program).build();
         return Container.Runtime.newBuilder()
                 .setName(SHIM)

@@ -55,8 +55,11 @@ public record SecurityOptions(String seccomp, String apparmor, boolean noNewPriv
                 default -> throw EngineException.invalid("invalid --security-opt 2: \"" + option + "\"");
             }
         }
-        return new SecurityOptions(
-                seccomp, AppArmor.OF_HOST.profile(apparmor, host.getPrivileged()), noNewPrivileges, systemPaths);
+        String profile = AppArmor.OF_HOST.profile(apparmor, host.getPrivileged());
+        if (noNewPrivileges) {
+            profile = AppArmor.OF_HOST.withoutNewPrivileges(profile, host.getRuntime());
+        }
+        return new SecurityOptions(seccomp, profile, noNewPrivileges, systemPaths);
     }
 
     private static int end(String option) {

@@ -35,7 +35,11 @@ final class ExternalVolumeStore {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.pb")) {
             for (Path file : files) {
                 try {
-                    records.add(ExternalVolume.parseFrom(Files.readAllBytes(file)));
+                    ExternalVolume record = ExternalVolume.parseFrom(Files.readAllBytes(file));
+                    if (record.getVolume().getName().isEmpty()) {
+                        throw new IOException("it is empty; the volume's next use writes it again");
+                    }
+                    records.add(record);
                 } catch (IOException e) {
                     LOG.error("volume {}: failed to read record, skipping the volume: {}", file, e.getMessage());
                 }

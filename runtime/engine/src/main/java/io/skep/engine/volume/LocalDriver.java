@@ -1,22 +1,30 @@
 package io.skep.engine.volume;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.skep.common.CredentialMask;
 import io.skep.common.EngineException;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;
+import io.skep.linux.DiskSync;
 import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +39,7 @@ final class LocalDriver implements VolumeDriver {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalDriver.class);
     private static final String RECORD = "volume.pb";
+    private static final String REMOVED = ".removed-";
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
     private static final Set<String> OPTIONS = Set.of("type", "o", "device", "size");
     private static final Map<String, List<String>> REQUIRED_OPTIONS =
@@ -56,21 +65,66 @@ final class LocalDriver implements VolumeDriver {
                 if (volume.endsWith(VolumeStaging.DIRECTORY)) {
                     continue;
                 }
-                if (!Files.exists(volume.resolve(RECORD))) {
-                    // An interrupted creation or removal: neither leaves data that is still wanted.
-                    if (!HostMounts.isMounted(volume.resolve(DATA))) {
-                        AtomicFiles.deleteTree(volume);
-                    }
-                    continue;
-                }
                 try {
-                    volumes.add(Volume.parseFrom(Files.readAllBytes(volume.resolve(RECORD))));
+                    Volume loaded = load(volume);
+                    if (loaded != null) {
+                        volumes.add(loaded);
+                    }
                 } catch (IOException e) {
                     LOG.error("volume {}: failed to read record, skipping the volume: {}", volume, e.getMessage());
                 }
             }
         }
         return volumes;
+    }
+
+    private @Nullable Volume load(Path home) throws IOException {
+        String name = String.valueOf(home.getFileName());
+        if (name.startsWith(REMOVED)) {
+            AtomicFiles.deleteTree(home);
+            return null;
+        }
+        try {
+            Volume volume = Volume.parseFrom(Files.readAllBytes(home.resolve(RECORD)));
+            if (!volume.getName().isEmpty() && !volume.getMountpoint().isEmpty()) {
+                return volume;
+            }
+        } catch (NoSuchFileException | InvalidProtocolBufferException e) {
+            LOG.debug("volume {}: the record is missing or damaged", name, e);
+        }
+        return recover(home, name);
+    }
+
+    /**
+     * Rebuilds the record of a volume that has data. An empty one may have had a device, which only its creator knows.
+     */
+    private @Nullable Volume recover(Path home, String name) throws IOException {
+        Path data = home.resolve(DATA);
+        if (HostMounts.isMounted(data)) {
+            throw new IOException("it is damaged; unmount " + data + ", and create the volume again");
+        }
+        Volume volume = Volume.newBuilder()
+                .setName(name)
+                .setDriver(Volumes.LOCAL)
+                .setScope("local")
+                .setMountpoint(data.toString())
+                .setCreatedAt(Files.getLastModifiedTime(home)
+                        .toInstant()
+                        .truncatedTo(ChronoUnit.SECONDS)
+                        .toString())
+                .build();
+        if (!Files.isDirectory(data) || (VolumeStaging.isEmpty(data) && !VolumeGeneration.isMarked(volume))) {
+            LOG.warn("volume {}: removing it, as it has neither a valid record nor data; create it again", name);
+            AtomicFiles.deleteTree(home);
+            return null;
+        }
+        LOG.warn("volume {}: rebuilding its damaged record; the data is intact, but its labels are lost", name);
+        try {
+            AtomicFiles.write(home.resolve(RECORD), volume.toByteArray());
+        } catch (IOException e) {
+            LOG.warn("volume {}: failed to write the record: {}", name, e.getMessage());
+        }
+        return volume;
     }
 
     @Override
@@ -182,7 +236,7 @@ final class LocalDriver implements VolumeDriver {
         } catch (IOException e) {
             throw EngineException.internal(
                     "error while mounting volume '" + data + "': failed to mount local volume: mount " + device + ":"
-                            + data + (details.isEmpty() ? "" : ", data: " + NetworkShares.withoutPassword(details))
+                            + data + (details.isEmpty() ? "" : ", data: " + CredentialMask.mountOptions(details))
                             + ": " + e.getMessage() + advice(type, e),
                     e);
         }
@@ -225,8 +279,15 @@ final class LocalDriver implements VolumeDriver {
             unmountDevice(volume);
         }
         Path home = directory.resolve(volume.getName());
-        // The record first, so that a partly deleted directory is not a volume. The next start deletes the rest.
+        // First, because it frees the block that the rename may need on a full disk.
         AtomicFiles.delete(home.resolve(RECORD));
-        AtomicFiles.deleteTree(home);
+        if (Files.exists(home)) {
+            // Under this name, a partly deleted directory is not recovered as a volume. The next start deletes the
+            // rest.
+            Path removed =
+                    Files.move(home, directory.resolve(REMOVED + UUID.randomUUID()), StandardCopyOption.ATOMIC_MOVE);
+            DiskSync.directory(directory);
+            AtomicFiles.deleteTree(removed);
+        }
     }
 }

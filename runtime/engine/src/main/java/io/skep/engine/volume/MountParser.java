@@ -1,6 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
+import io.skep.common.files.ShippedFiles;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.ContainerRecord;
@@ -301,7 +302,9 @@ final class MountParser {
                 if (!isLocal(subpath)) {
                     throw EngineException.invalid(prefix + "subpath must be a relative path within the volume");
                 }
-                if (mount.getSource().isEmpty() && !subpath.isEmpty()) {
+                if (mount.getSource().isEmpty()
+                        && !subpath.isEmpty()
+                        && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
                     throw EngineException.invalid(prefix + "must not set Subpath when using anonymous volumes");
                 }
                 point.setName(mount.getSource())

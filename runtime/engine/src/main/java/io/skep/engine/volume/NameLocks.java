@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** One reentrant lock per volume name. A lock exists only while it is held or awaited. */
-final class NameLocks {
+public final class NameLocks {
     private final Map<String, Entry> entries = new ConcurrentHashMap<>();
 
     private static final class Entry {
@@ -14,21 +14,44 @@ final class NameLocks {
     }
 
     /** A held lock. */
-    interface Hold extends AutoCloseable {
+    public interface Hold extends AutoCloseable {
         @Override
         void close();
     }
 
-    Hold lock(String name) {
-        Entry entry = entries.compute(name, (_, known) -> {
+    public Hold lock(String name) {
+        Entry entry = use(name);
+        entry.lock.lock();
+        return hold(name, entry);
+    }
+
+    public Hold lockInterruptibly(String name) throws InterruptedException {
+        Entry entry = use(name);
+        try {
+            entry.lock.lockInterruptibly();
+        } catch (InterruptedException e) {
+            release(name);
+            throw e;
+        }
+        return hold(name, entry);
+    }
+
+    private Entry use(String name) {
+        return entries.compute(name, (_, known) -> {
             Entry used = known == null ? new Entry() : known;
             used.users++;
             return used;
         });
-        entry.lock.lock();
+    }
+
+    private Hold hold(String name, Entry entry) {
         return () -> {
             entry.lock.unlock();
-            entries.computeIfPresent(name, (_, known) -> --known.users == 0 ? null : known);
+            release(name);
         };
+    }
+
+    private void release(String name) {
+        entries.computeIfPresent(name, (_, known) -> --known.users == 0 ? null : known);
     }
 }

@@ -25,7 +25,6 @@ final class NetworkShares {
     private static final Pattern NFS_DEVICE = Pattern.compile("(\\[[^]]+]|[^:/]+):.*");
 
     private static final Pattern CIFS_DEVICE = Pattern.compile("[/\\\\]{2}([^/\\\\]+).*");
-    private static final Pattern PASSWORD = Pattern.compile("(?<![^,])(pass(?:word)?[2]?=)[^,]*");
 
     private NetworkShares() {}
 
@@ -90,10 +89,5 @@ final class NetworkShares {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for the file server", e);
         }
-    }
-
-    /** Returns options as they may be told. */
-    static String withoutPassword(String options) {
-        return PASSWORD.matcher(options).replaceAll("$1********");
     }
 }

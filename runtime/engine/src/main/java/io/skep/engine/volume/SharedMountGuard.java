@@ -57,6 +57,14 @@ final class SharedMountGuard {
         }
     }
 
+    /** Returns whether a path, which need not exist, lies in a shared file system. May block on its server. */
+    boolean isShared(Path path) throws IOException {
+        Path real = resolve(path, List.of());
+        return DeclaredMount.isSharedType(HostMounts.containing(real).type())
+                || DeclaredMount.all(settings).stream()
+                        .anyMatch(mount -> mount.isShared() && real.startsWith(mount.target()));
+    }
+
     private static void require(DeclaredMount mount, Path target) throws IOException {
         String declared = " (" + (mount.type().isEmpty() ? "" : mount.type() + " ") + "in " + mount.sourceFile() + ")";
         if (!HostMounts.isMounted(target)) {

@@ -4,12 +4,17 @@ import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Marks a local volume as one generation of a pinned volume. The mark is a file beside the data directory, so
@@ -18,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param uid identifies the cluster's record of the volume
  */
 public record VolumeGeneration(String uid, long number) {
+    private static final Logger LOG = LoggerFactory.getLogger(VolumeGeneration.class);
+
     private static final String FILE = "generation";
     private static final Pattern CONTENT = Pattern.compile("(\\S+) ([0-9]{1,18})\\s*");
 
@@ -33,17 +40,43 @@ public record VolumeGeneration(String uid, long number) {
 
     /** Returns the mark of a volume, or null if it has none. */
     public static @Nullable VolumeGeneration of(Volume volume) throws IOException {
-        if (!appliesTo(volume)) {
-            return null;
+        return appliesTo(volume) ? read(file(volume)) : null;
+    }
+
+    /**
+     * Returns the marks of all volumes that have their data, by name. Needs no running engine.
+     *
+     * @param directory of the local volumes
+     */
+    public static SortedMap<String, VolumeGeneration> all(Path directory) throws IOException {
+        SortedMap<String, VolumeGeneration> marks = new TreeMap<>();
+        if (!Files.isDirectory(directory)) {
+            return marks;
         }
+        try (DirectoryStream<Path> homes = Files.newDirectoryStream(directory, "[!.]*")) {
+            for (Path home : homes) {
+                try {
+                    VolumeGeneration mark = read(home.resolve(FILE));
+                    if (mark != null && Files.isDirectory(home.resolve(LocalDriver.DATA))) {
+                        marks.put(String.valueOf(home.getFileName()), mark);
+                    }
+                } catch (IOException e) {
+                    LOG.warn("volume: failed to read a generation: {}", e.getMessage());
+                }
+            }
+        }
+        return marks;
+    }
+
+    private static @Nullable VolumeGeneration read(Path file) throws IOException {
         Matcher content;
         try {
-            content = CONTENT.matcher(Files.readString(file(volume), StandardCharsets.ISO_8859_1));
+            content = CONTENT.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
         } catch (NoSuchFileException e) {
             return null;
         }
         if (!content.matches()) {
-            throw new IOException(file(volume) + " is corrupt; delete it if this node has the volume's current data");
+            throw new IOException(file + " is corrupt; delete it if this node has the volume's current data");
         }
         return new VolumeGeneration(content.group(1), Long.parseLong(content.group(2)));
     }

@@ -16,7 +16,9 @@ import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.record.VolumeOptions;
 import io.skep.engine.volume.MountParser.MountSpec;
+import io.skep.engine.volume.shipped.VersionView;
 import io.skep.linux.DiskSync;
+import io.skep.linux.FileNames;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -38,6 +40,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -246,17 +249,20 @@ public final class VolumeMounts implements MountProvider {
         List<MountPoint> points = container.getMountsList();
         for (int i = 0; i < points.size(); i++) {
             MountPoint point = points.get(i);
+            if (point.getType().equals("volume")) {
+                all.addAll(volume(container, point, i));
+                continue;
+            }
             all.add(
                     switch (point.getType()) {
                         case "bind" -> bind(point);
                         case "tmpfs" -> new OciMount(point.getDestination(), "tmpfs", "tmpfs", point.getOptionsList());
-                        case ImageMounts.TYPE ->
+                        default ->
                             new OciMount(
                                     point.getDestination(),
                                     "bind",
                                     image(container, point, i).toString(),
                                     List.of("rbind", readOnly(point), point.getPropagation()));
-                        default -> volume(container, point, i);
                     });
         }
         container
@@ -328,11 +334,9 @@ public final class VolumeMounts implements MountProvider {
         }
     }
 
-    private OciMount volume(ContainerRecord container, MountPoint point, int index) {
-        Path source = volumes.mount(point.getName(), container.getId(), attributes(container, point));
-        if (!point.getSubpath().isEmpty()) {
-            source = subpath(container, point, source, index);
-        }
+    /** Returns the mount of a volume, followed by those of the container's {@link VersionView}, if it has one. */
+    private List<OciMount> volume(ContainerRecord container, MountPoint point, int index) {
+        Path data = volumes.mount(point.getName(), container.getId(), attributes(container, point));
         List<String> options = new ArrayList<>();
         options.add("rbind");
         // With rw, runc 1.2 and later would take back what else the volume was mounted with, such as noexec.
@@ -340,19 +344,66 @@ public final class VolumeMounts implements MountProvider {
             options.add(readOnly(point));
         }
         options.add(point.getPropagation().isEmpty() ? "rprivate" : point.getPropagation());
-        return new OciMount(point.getDestination(), "bind", source.toString(), options);
+        VersionView view = new VersionView(data, container.getId());
+        String subpath = ConfinedRoot.clean(point.getSubpath());
+        List<OciMount> mounts = new ArrayList<>();
+        for (VersionView.Bind bind : binds(view, point, subpath)) {
+            boolean first = mounts.isEmpty();
+            String destination = first
+                    ? point.getDestination()
+                    : "/"
+                            + ConfinedRoot.clean(
+                                    point.getDestination() + "/" + bind.path().substring(subpath.length()));
+            if (!first && isCovered(container, point, destination)) {
+                continue;
+            }
+            Path source = bind.fromView() ? view.files() : data;
+            if (!first && bind.fromView()) {
+                // No container has had access to this path yet.
+                source = source.resolve(FileNames.path(bind.path()));
+            } else if (!bind.path().isEmpty()) {
+                MountPoint part = point.toBuilder().setSubpath(bind.path()).build();
+                source =
+                        subpath(container, part, source, first ? Integer.toString(index) : index + "-" + mounts.size());
+            }
+            mounts.add(new OciMount(destination, "bind", source.toString(), options));
+        }
+        return mounts;
+    }
+
+    private List<VersionView.Bind> binds(VersionView view, MountPoint point, String subpath) {
+        try {
+            return isPlain(point) ? view.binds(subpath) : List.of(new VersionView.Bind(subpath, false));
+        } catch (IOException e) {
+            throw EngineException.internal("failed to mount volume " + point.getName() + ": " + e.getMessage(), e);
+        }
+    }
+
+    private boolean isPlain(MountPoint point) {
+        Volume volume = volumes.find(point.getName());
+        return volume != null && VolumeGeneration.appliesTo(volume);
+    }
+
+    /** Returns whether another mount, which is nested in a volume's, hides a path. */
+    private static boolean isCovered(ContainerRecord container, MountPoint volume, String path) {
+        String outer = "/" + ConfinedRoot.clean(volume.getDestination()) + "/";
+        return Stream.concat(
+                        container.getMountsList().stream().map(MountPoint::getDestination),
+                        container.getHostConfig().getTmpfsMap().keySet().stream())
+                .map(destination -> "/" + ConfinedRoot.clean(destination) + "/")
+                .anyMatch(inner -> inner.length() > outer.length() && (path + "/").startsWith(inner));
     }
 
     private Path image(ContainerRecord container, MountPoint point, int index) {
         try (MountedRoot image = MountedRoot.of(roots(), images.mounts(container.getId(), index), true)) {
-            return subpath(container, point, image.path(), index);
+            return subpath(container, point, image.path(), Integer.toString(index));
         } catch (IOException e) {
             throw EngineException.internal("failed to mount image " + point.getName() + ": " + e.getMessage(), e);
         }
     }
 
-    private Path subpath(ContainerRecord container, MountPoint point, Path data, int index) {
-        Path target = subpaths(container).resolve(Integer.toString(index));
+    private Path subpath(ContainerRecord container, MountPoint point, Path data, String name) {
+        Path target = subpaths(container).resolve(name);
         try {
             runIsolated(point, () -> bindSubpath(data, point.getSubpath(), target));
             return target;
@@ -428,14 +479,30 @@ public final class VolumeMounts implements MountProvider {
             if (!point.getType().equals("volume")) {
                 continue;
             }
+            closeView(container, point);
             volumes.removeReference(point.getName(), container.getId());
-            if (anonymousToo && point.getAnonymous() && !volumes.isUsed(point.getName())) {
+            boolean disposable = (anonymousToo && point.getAnonymous()) || volumes.isCache(point.getName());
+            if (disposable && !volumes.isUsed(point.getName())) {
                 try {
                     volumes.remove(point.getName(), true);
                 } catch (EngineException e) {
                     LOG.warn("volume {}: failed to remove: {}", point.getName(), e.text());
                 }
             }
+        }
+    }
+
+    private void closeView(ContainerRecord container, MountPoint point) {
+        try {
+            if (isPlain(point)) {
+                new VersionView(Path.of(point.getSource()), container.getId()).close();
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "volume {}: failed to merge the files of container {}: {}",
+                    point.getName(),
+                    container.getId(),
+                    e.getMessage());
         }
     }
 
@@ -484,6 +551,7 @@ public final class VolumeMounts implements MountProvider {
             }
             default ->
                 Path.of(volume(container, point, container.getMountsList().indexOf(point))
+                        .getFirst()
                         .source());
         };
     }

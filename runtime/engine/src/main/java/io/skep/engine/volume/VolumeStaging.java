@@ -1,15 +1,23 @@
 package io.skep.engine.volume;
 
+import io.skep.common.Digests;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
+import io.skep.linux.PathExchange;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -24,6 +32,13 @@ public final class VolumeStaging {
     static final String DIRECTORY = ".staging";
 
     private static final String TRASH = ".trash-";
+    private static final String IMPORT = "import-";
+    private static final int KEPT_NAME_LENGTH_MAX = 200;
+    private static final long SCRATCH_BYTES_MIN = 1L << 30;
+
+    /** How long an interrupted import can be resumed. */
+    private static final Duration IMPORT_RETENTION = Duration.ofDays(7);
+
     private static final Pattern ID = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]*");
 
     private final Volumes volumes;
@@ -40,6 +55,18 @@ public final class VolumeStaging {
         // Staged files may be setuid programs and devices.
         Files.setAttribute(directory, "unix:mode", 0700);
         return directory;
+    }
+
+    /**
+     * Like {@link #scratch()}, for work that must succeed on a full disk, such as moving a volume away.
+     *
+     * @param fallback a directory on another file system, which is used if the disk is nearly full and it has more
+     *     space
+     */
+    public Path scratch(Path fallback) throws IOException {
+        long free = Files.getFileStore(Objects.requireNonNull(directory.getParent()))
+                .getUsableSpace();
+        return free < SCRATCH_BYTES_MIN && free < Files.getFileStore(fallback).getUsableSpace() ? fallback : scratch();
     }
 
     /** Returns the directory of an operation, in which it creates one directory for each of these volumes. */
@@ -72,17 +99,72 @@ public final class VolumeStaging {
         return volume;
     }
 
+    /** Returns the directory in which the import of a volume is assembled, with the data of an earlier attempt. */
+    public Path openImport(String name) throws IOException {
+        String id = HexFormat.of().formatHex(Digests.sha256().digest(name.getBytes(StandardCharsets.UTF_8)));
+        return Files.setLastModifiedTime(open(IMPORT + id, Set.of(name)), FileTime.from(Instant.now()));
+    }
+
+    /**
+     * Like {@link #install}, but the former data is kept in a new volume.
+     *
+     * @return the name of that volume, or empty if there was no data
+     */
+    public String replace(Path staged, String name) throws IOException {
+        Volume volume = volumes.create(
+                CreateVolume.newBuilder().setName(name).setDriver(Volumes.LOCAL).build());
+        Path data = Path.of(volume.getMountpoint());
+        if (!VolumeGeneration.appliesTo(volume) || VolumeGeneration.hasLostData(volume) || isEmpty(data)) {
+            var _ = install(staged, CreateVolume.newBuilder().setName(name).build());
+            return "";
+        }
+        Volume kept = install(
+                staged, CreateVolume.newBuilder().setName(keptName(name)).build());
+        PathExchange.exchange(data, Path.of(kept.getMountpoint()));
+        DiskSync.directory(data.resolveSibling("."));
+        DiskSync.directory(Path.of(kept.getMountpoint()).resolveSibling("."));
+        return kept.getName();
+    }
+
+    /** Returns an unused name for a volume that keeps replaced data. */
+    public String keptName(String name) {
+        String first =
+                name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
+        String unused = first;
+        for (int count = 2; Files.exists(directory.resolveSibling(unused)); count++) {
+            unused = first + "-" + count;
+        }
+        return unused;
+    }
+
+    /** Returns whether a directory has no entries. */
+    public static boolean isEmpty(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.findAny().isEmpty();
+        }
+    }
+
     /** Quickly sets aside the directories of all operations but these; returns whether there is trash to empty. */
     public boolean retain(Set<String> ids) throws IOException {
         boolean trash = false;
         for (Path each : list()) {
             String name = String.valueOf(each.getFileName());
+            if (name.startsWith(IMPORT) && !isAbandoned(each)) {
+                continue;
+            }
             if (!ids.contains(name) && !name.startsWith(TRASH)) {
                 Files.move(each, each.resolveSibling(TRASH + UUID.randomUUID()), StandardCopyOption.ATOMIC_MOVE);
             }
             trash |= !ids.contains(name);
         }
         return trash;
+    }
+
+    private static boolean isAbandoned(Path directory) throws IOException {
+        return Files.getLastModifiedTime(directory)
+                .toInstant()
+                .plus(IMPORT_RETENTION)
+                .isBefore(Instant.now());
     }
 
     /** Deletes what {@link #retain} has set aside. */

@@ -8,6 +8,7 @@ import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.record.VolumeUsage;
+import io.skep.engine.volume.shipped.ShippedVersion;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -31,6 +32,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -147,6 +149,33 @@ public final class Volumes {
             throw notFound(name);
         }
         return volume;
+    }
+
+    /** Like {@link #require}, but returns null. */
+    public @Nullable Volume find(String name) {
+        return byName.get(name);
+    }
+
+    /** Returns whether a volume only holds a read-only tree of shipped files, and so is removed when it is unused. */
+    boolean isCache(String name) {
+        Volume volume = byName.get(name);
+        return volume != null
+                && VolumeGeneration.appliesTo(volume)
+                && ShippedVersion.isCache(volume.getLabelsMap())
+                && !VolumeGeneration.isMarked(volume);
+    }
+
+    /** Removes the unused caches that a crash has left. */
+    public void removeUnusedCaches() {
+        for (Volume volume : all()) {
+            try {
+                if (isCache(volume.getName()) && !isUsed(volume.getName())) {
+                    remove(volume.getName(), true);
+                }
+            } catch (EngineException e) {
+                LOG.warn("volume {}: failed to remove: {}", volume.getName(), e.text());
+            }
+        }
     }
 
     private static EngineException notFound(String name) {

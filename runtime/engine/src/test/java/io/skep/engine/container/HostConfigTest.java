@@ -371,9 +371,11 @@ final class HostConfigTest {
 
     @Test
     void theAppArmorProfilePinsItsAbiWhereTheHostHasIt(@TempDir Path folder) throws Exception {
-        assertThat(AppArmor.text(folder)).doesNotContain("abi ").contains("\ndeny network alg,\n");
+        assertThat(AppArmor.text("docker-default", folder))
+                .doesNotContain("abi ")
+                .contains("\ndeny network alg,\n");
         Files.createFile(Files.createDirectory(folder.resolve("abi")).resolve("3.0"));
-        assertThat(AppArmor.text(folder)).startsWith("abi <abi/3.0>,\n");
+        assertThat(AppArmor.text("docker-default", folder)).startsWith("abi <abi/3.0>,\n");
     }
 
     @Test
@@ -452,6 +454,15 @@ final class HostConfigTest {
         assertThatThrownBy(() -> armor.require("theirs"))
                 .hasMessage(
                         "AppArmor profile \"theirs\" is not loaded on this host: load it with" + " apparmor_parser");
+
+        assertThat(armor.withoutNewPrivileges("docker-default", "crun")).isEqualTo("docker-default");
+        Files.writeString(profiles, "crun (unconfined)\ndocker-default (enforce)\n");
+        assertThat(armor.withoutNewPrivileges("docker-default", "runc")).isEqualTo("docker-default");
+        assertThat(armor.withoutNewPrivileges("mine", "crun")).isEqualTo("mine");
+        armor.require(armor.withoutNewPrivileges("docker-default", "crun"));
+        assertThat(folder.resolve("loaded"))
+                .content()
+                .contains("\nprofile skep-default flags=", "signal (send,receive) peer=\"crun//&skep-default\",");
     }
 
     /** As the runtime is told it, since few machines have both versions of control groups. */

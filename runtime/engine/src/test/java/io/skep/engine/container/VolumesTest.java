@@ -127,6 +127,31 @@ final class VolumesTest {
     }
 
     @Test
+    void rebuildsDamagedRecordsOfVolumesWithData() throws Exception {
+        List<Path> data = new ArrayList<>();
+        for (String name : List.of("empty-record", "garbled-record", "no-record", "no-data")) {
+            data.add(Path.of(engine.volumes()
+                    .create(CreateVolume.newBuilder().setName(name).build())
+                    .getMountpoint()));
+        }
+        for (Path each : data.subList(0, 3)) {
+            Files.writeString(each.resolve("rows"), "kept");
+        }
+        Files.writeString(data.get(0).resolveSibling("volume.pb"), "");
+        Files.write(data.get(1).resolveSibling("volume.pb"), new byte[64]);
+        Files.delete(data.get(2).resolveSibling("volume.pb"));
+        Files.writeString(data.get(3).resolveSibling("volume.pb"), "");
+
+        engine.restart();
+
+        assertThat(engine.volumes().all().stream().map(volume -> volume.getName()))
+                .containsExactly("empty-record", "garbled-record", "no-record");
+        assertThat(engine.volumes().all())
+                .allSatisfy(volume ->
+                        assertThat(Path.of(volume.getMountpoint(), "rows")).hasContent("kept"));
+    }
+
+    @Test
     void populatesVolumeUnlessNoCopy() throws Exception {
         assertThat(run(binds("filled:/data").build(), "cat /data/seed /data/deep/er"))
                 .containsExactly("from the image", "deeper");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.engine.record.DeviceRequest;
+import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.StringList;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -82,6 +83,35 @@ class CdiSpecsTest {
         assertThat(gpus("intel", 1)).endsWith("DEVICE=card0");
         assertThatThrownBy(() -> gpus("", 3)).hasMessageStartingWith("cannot provide 3 GPUs: this host has 2");
         assertThatThrownBy(() -> gpus("amd", 1)).hasMessageStartingWith("could not select device driver \"amd\"");
+    }
+
+    private List<String> nvidiaRuntime(HostConfig host, String... environment) {
+        return specs.resolve(NvidiaRuntime.withGpus(host, List.of(environment), specs)
+                        .getResources()
+                        .getDeviceRequestsList())
+                .environment();
+    }
+
+    @Test
+    void theNvidiaRuntimeTakesTheGpusThatTheEnvironmentNames() throws IOException {
+        HostConfig host = HostConfig.getDefaultInstance();
+        write("etc/a.yaml", "intel.com/gpu", "card0");
+        assertThatThrownBy(() -> nvidiaRuntime(host)).hasMessageContaining("nvidia-ctk cdi generate");
+
+        write("etc/n.yaml", "nvidia.com/gpu", "0", "1", "GPU-aa", "all");
+        assertThat(nvidiaRuntime(host)).isEmpty();
+        assertThat(nvidiaRuntime(host, "NVIDIA_VISIBLE_DEVICES=void")).isEmpty();
+        assertThat(nvidiaRuntime(host, "NVIDIA_VISIBLE_DEVICES=all")).containsExactly("FILE=etc/n.yaml", "DEVICE=all");
+        assertThat(nvidiaRuntime(host, "NVIDIA_VISIBLE_DEVICES=1, nvidia.com/gpu=GPU-aa"))
+                .containsExactly("FILE=etc/n.yaml", "DEVICE=1", "DEVICE=GPU-aa");
+
+        HostConfig.Builder oneGpu = host.toBuilder();
+        oneGpu.getResourcesBuilder()
+                .addDeviceRequestsBuilder()
+                .setDriver("nvidia")
+                .setCount(1);
+        assertThat(nvidiaRuntime(oneGpu.build(), "NVIDIA_VISIBLE_DEVICES=all"))
+                .containsExactly("FILE=etc/n.yaml", "DEVICE=0");
     }
 
     @Test

@@ -27,10 +27,4 @@ final class NetworkSharesTest {
         assertThatThrownBy(() -> options("nfs", ":/films", "addr=a..b"))
                 .hasMessage("error resolving passed in network volume address: lookup a..b: no such host");
     }
-
-    @Test
-    void redactsPasswords() {
-        assertThat(NetworkShares.withoutPassword("username=bee,password=honey,vers=3.0,pass=wax,nopass=1"))
-                .isEqualTo("username=bee,password=********,vers=3.0,pass=********,nopass=1");
-    }
 }

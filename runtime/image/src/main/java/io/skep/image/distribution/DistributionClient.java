@@ -3,6 +3,7 @@ package io.skep.image.distribution;
 import io.skep.common.RegistrySettings;
 import io.skep.image.oci.Reference;
 import io.skep.linux.HostCertificates;
+import io.skep.linux.NativeTlsCiphers;
 import io.skep.linux.ReachableAddresses;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -219,12 +220,12 @@ public final class DistributionClient {
     HttpURLConnection open(URI uri, Duration silenceMax, Optional<SSLSocketFactory> sockets) throws IOException {
         HttpURLConnection connection = proxies.open(uri);
         if (connection instanceof HttpsURLConnection secure) {
+            NativeTlsCiphers.install();
             secure.setSSLSocketFactory(sockets.isPresent() ? sockets.get() : hostSockets());
         }
         connection.setInstanceFollowRedirects(false);
         connection.setConnectTimeout(Math.toIntExact(CONNECT_TIMEOUT.toMillis()));
         connection.setReadTimeout(Math.toIntExact(silenceMax.toMillis()));
-        connection.setUseCaches(false);
         connection.setRequestProperty("User-Agent", "skep");
         return connection;
     }

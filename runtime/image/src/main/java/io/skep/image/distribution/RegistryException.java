@@ -2,6 +2,8 @@ package io.skep.image.distribution;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** An error response from a registry, or a failure to reach it. */
 public final class RegistryException extends IOException {
@@ -16,10 +18,11 @@ public final class RegistryException extends IOException {
 
     private final Kind kind;
     private final int status;
-    private final Duration pause;
+    private final @Nullable Duration pause;
+    private final boolean fromTokenServer;
 
     RegistryException(Kind kind, String message) {
-        this(kind, message, 0, Duration.ZERO);
+        this(kind, message, 0, kind == Kind.UNAVAILABLE ? Duration.ZERO : null, false);
     }
 
     RegistryException(Kind kind, String message, Throwable cause) {
@@ -31,25 +34,37 @@ public final class RegistryException extends IOException {
      * Makes one for an answer.
      *
      * @param status of HTTP
-     * @param pause that the server wants before it is asked again
+     * @param pause the least delay before a retry; null if the request must not be retried
      */
-    RegistryException(Kind kind, String message, int status, Duration pause) {
+    RegistryException(Kind kind, String message, int status, @Nullable Duration pause, boolean fromTokenServer) {
         super(message);
         this.kind = kind;
         this.status = status;
         this.pause = pause;
+        this.fromTokenServer = fromTokenServer;
     }
 
     public Kind kind() {
         return kind;
     }
 
-    /** Returns the status of the answer, 0 when there was none. */
-    int status() {
+    /** Returns the same error in other words. */
+    RegistryException withMessage(String message) {
+        return new RegistryException(kind, message, status, pause, fromTokenServer);
+    }
+
+    /** Returns the status of the answer, 0 when there was none. A 401 for {@code insufficient_scope} counts as 403. */
+    public int status() {
         return status;
     }
 
-    Duration retryAfter() {
-        return pause;
+    /** Whether the token server gave this response, so that it says nothing about the repository's content. */
+    public boolean isFromTokenServer() {
+        return fromTokenServer;
+    }
+
+    /** Returns the least delay before a retry, or nothing if the request must not be retried. */
+    Optional<Duration> retryAfter() {
+        return Optional.ofNullable(pause);
     }
 }

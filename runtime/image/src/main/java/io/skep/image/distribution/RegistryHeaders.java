@@ -35,6 +35,11 @@ final class RegistryHeaders {
     /** A {@code WWW-Authenticate} challenge. The scheme is empty if the server requires no authentication. */
     record Challenge(String scheme, Map<String, String> parameters) {
         static final Challenge NONE = new Challenge("", Map.of());
+
+        /** Whether the token was valid, but does not allow the request. */
+        boolean isInsufficientScope() {
+            return "insufficient_scope".equals(parameters.get("error"));
+        }
     }
 
     private RegistryHeaders() {}

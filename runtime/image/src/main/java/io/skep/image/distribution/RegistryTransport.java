@@ -16,15 +16,14 @@ import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -43,16 +42,12 @@ final class RegistryTransport {
     private static final int TOKEN_SECONDS_MIN = 60;
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(30);
 
-    /** A longer Retry-After fails the request, and the user retries later. */
-    private static final Duration RETRY_AFTER_MAX = Duration.ofMinutes(2);
-
     /** A server may check and move all of a large layer after its last byte. */
     private static final Duration UPLOAD_READ_TIMEOUT = Duration.ofMinutes(15);
 
     /** A body from this size on is sent when the server has said that it wants it. */
     private static final int LARGE_BYTES = 1 << 20;
 
-    private static final int TOO_MANY_REQUESTS = 429;
     private static final int TEMPORARY_REDIRECT = 307;
 
     private final DistributionClient registries;
@@ -62,6 +57,12 @@ final class RegistryTransport {
 
     /** The last challenge of each server, by its origin. */
     private final Map<String, Challenge> challenges = new ConcurrentHashMap<>();
+
+    /** The scopes in challenges to {@code /v2/}. ghcr.io names a placeholder there, for which it issues no token. */
+    private final Set<String> placeholderScopes = ConcurrentHashMap.newKeySet();
+
+    /** A refused password is not sent again, because servers lock an account after a few failures. */
+    private final Map<String, RegistryException> refusedTokens = new ConcurrentHashMap<>();
 
     private final Map<Set<String>, Optional<SSLSocketFactory>> sockets = new ConcurrentHashMap<>();
     private volatile boolean usedCredentials;
@@ -75,6 +76,27 @@ final class RegistryTransport {
     }
 
     /**
+     * A request body.
+     *
+     * @param streamed whether it is sent while it is written. {@code HttpURLConnection} then discards the body of a 401
+     *     response, so only blobs are.
+     */
+    record Body(String mediaType, long size, BodyWriter writer, boolean streamed) {
+        private static final String BINARY = "application/octet-stream";
+
+        /** Without a type, {@code HttpURLConnection} would call it a form. */
+        static final Body EMPTY = of(BINARY, new byte[0]);
+
+        static Body of(String mediaType, byte[] bytes) {
+            return new Body(mediaType, bytes.length, out -> out.write(bytes), false);
+        }
+
+        static Body blob(long size, BodyWriter writer) {
+            return new Body(BINARY, size, writer, true);
+        }
+    }
+
+    /**
      * An HTTP request to a registry.
      *
      * @param scope a token scope needed in addition to the repository's; may be empty
@@ -84,12 +106,15 @@ final class RegistryTransport {
             String method,
             URI uri,
             Map<String, String> headers,
-            long bodyBytes,
-            @Nullable BodyWriter body,
+            @Nullable Body body,
             String scope,
             boolean secret) {
         static Request of(String method, URI uri, Map<String, String> headers) {
-            return new Request(method, uri, headers, 0, null, "", false);
+            return new Request(method, uri, headers, null, "", false);
+        }
+
+        static Request of(String method, URI uri, Body body) {
+            return new Request(method, uri, Map.of(), body, "", false);
         }
     }
 
@@ -133,9 +158,11 @@ final class RegistryTransport {
                 if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
                     List<String> wanted = RegistryHeaders.values(connection, "WWW-Authenticate");
                     drain(connection);
-                    return RegistryHeaders.challenge(wanted);
+                    Challenge challenge = RegistryHeaders.challenge(wanted);
+                    placeholderScopes.addAll(scopesOf(challenge));
+                    return challenge;
                 }
-                RegistryException error = toException(connection, status);
+                RegistryException error = RegistryErrors.of(connection, status);
                 throw error.kind() == Kind.UNAVAILABLE || status == HttpURLConnection.HTTP_PROXY_AUTH
                         ? error
                         : new RegistryException(
@@ -172,13 +199,13 @@ final class RegistryTransport {
             try {
                 return attempt.run(number);
             } catch (RegistryException e) {
-                if (e.kind() != Kind.UNAVAILABLE
+                Duration wanted = e.retryAfter().orElse(null);
+                if (wanted == null
                         || endpoint.mirror()
-                        || number >= registries.settings().attemptsMax()
-                        || e.retryAfter().compareTo(RETRY_AFTER_MAX) > 0) {
+                        || number >= registries.settings().attemptsMax()) {
                     throw e;
                 }
-                next = e.retryAfter().compareTo(next) > 0 ? e.retryAfter() : next;
+                next = wanted.compareTo(next) > 0 ? wanted : next;
             }
             waiting.accept(next);
             Thread.sleep(next);
@@ -198,11 +225,10 @@ final class RegistryTransport {
             HttpURLConnection connection = follow(endpoint, request, uri -> sendAuthorized(endpoint, request, uri));
             int status = status(connection);
             if (status >= HttpURLConnection.HTTP_MULT_CHOICE && status != HttpURLConnection.HTTP_NOT_MODIFIED) {
-                RegistryException error = toException(connection, status);
+                RegistryException error = RegistryErrors.of(connection, status);
                 throw isFrom(endpoint, connection) || error.kind() != Kind.DENIED
                         ? error
-                        : new RegistryException(
-                                Kind.DENIED,
+                        : error.withMessage(
                                 error.getMessage() + ": registry " + endpoint.authority() + " redirected to "
                                         + connection.getURL().getAuthority()
                                         + ", and credentials are not forwarded to other hosts");
@@ -242,8 +268,12 @@ final class RegistryTransport {
             return connection;
         }
         String origin = RegistryHeaders.origin(uri);
-        challenges.put(origin, RegistryHeaders.challenge(wanted));
-        tokens.keySet().removeIf(key -> key.startsWith(origin + " "));
+        Challenge challenge = RegistryHeaders.challenge(wanted);
+        challenges.put(origin, challenge);
+        // A new token for the same scopes would allow no more.
+        if (!challenge.isInsufficientScope()) {
+            tokens.keySet().removeIf(key -> key.startsWith(origin + " "));
+        }
         String next = authorization(endpoint, uri, request.scope());
         if (next.equals(sent)) {
             return connection;
@@ -276,7 +306,7 @@ final class RegistryTransport {
             connection.setRequestProperty("Authorization", authorization);
         }
         if (request.body() != null) {
-            sendBody(connection, request.bodyBytes(), request.body());
+            sendBody(connection, request.body());
         }
         return connection;
     }
@@ -343,11 +373,14 @@ final class RegistryTransport {
         return connection;
     }
 
-    private static void sendBody(HttpURLConnection connection, long bytes, BodyWriter body) throws IOException {
+    private static void sendBody(HttpURLConnection connection, Body body) throws IOException {
         connection.setDoOutput(true);
-        connection.setFixedLengthStreamingMode(bytes);
-        if (bytes >= LARGE_BYTES) {
-            connection.setRequestProperty("Expect", "100-Continue");
+        connection.setRequestProperty("Content-Type", body.mediaType());
+        if (body.streamed()) {
+            connection.setFixedLengthStreamingMode(body.size());
+            if (body.size() >= LARGE_BYTES) {
+                connection.setRequestProperty("Expect", "100-continue");
+            }
         }
         OutputStream out;
         try {
@@ -357,7 +390,7 @@ final class RegistryTransport {
             return;
         }
         try (out) {
-            body.writeTo(new RequestBodyStream(out));
+            body.writer().writeTo(new RequestBodyStream(out));
         } catch (RequestBodyStream.Failure e) {
             throw new IOException(reason(e.failure), e);
         } catch (IOException e) {
@@ -397,7 +430,9 @@ final class RegistryTransport {
         if (challenge.scheme().isEmpty()) {
             return "";
         }
-        String requestedScope = challenge.parameters().getOrDefault("scope", "");
+        String requestedScope = scopesOf(challenge).stream()
+                .filter(each -> !placeholderScopes.contains(each))
+                .collect(Collectors.joining(" "));
         if (!RegistryHeaders.isSameServer(endpoint.base(), uri)) {
             // Its repository may have another name, and it gets no password.
             return challenge.scheme().equals("bearer")
@@ -433,6 +468,10 @@ final class RegistryTransport {
         };
     }
 
+    private static List<String> scopesOf(Challenge challenge) {
+        return List.of(challenge.parameters().getOrDefault("scope", "").split(" ", -1));
+    }
+
     /** Joins lists of scopes; of several for one resource, the first counts. */
     private static String scopes(String... lists) {
         Map<String, String> byResource = new LinkedHashMap<>();
@@ -452,7 +491,19 @@ final class RegistryTransport {
         if (known != null && known.untilNanos() - System.nanoTime() > 0) {
             return known.text();
         }
-        OciJson answer = requestToken(endpoint, challenge, shown, scopes, false);
+        RegistryException refused = refusedTokens.get(key);
+        if (refused != null) {
+            throw refused;
+        }
+        OciJson answer;
+        try {
+            answer = requestToken(endpoint, challenge, shown, scopes, false);
+        } catch (RegistryException e) {
+            if (e.kind() == Kind.DENIED) {
+                refusedTokens.put(key, e);
+            }
+            throw e;
+        }
         String text = tokenOf(answer);
         long seconds = Math.max(TOKEN_SECONDS_MIN, answer.number("expires_in"));
         // A little earlier than it says: a request takes time.
@@ -507,20 +558,31 @@ final class RegistryTransport {
                     new Request(
                             "POST",
                             RegistryHeaders.resolve(endpoint.base(), realm),
-                            Map.of("Content-Type", "application/x-www-form-urlencoded"),
-                            form.length,
-                            out -> out.write(form),
+                            Map.of(),
+                            Body.of("application/x-www-form-urlencoded", form),
                             "",
                             true),
                     "");
         }
         int status = connection.getResponseCode();
         if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
-            throw toException(connection, status);
+            throw RegistryErrors.ofTokenServer(connection, status, advice(shown, scopes));
         }
         try (InputStream in = connection.getInputStream()) {
             return OciJson.parse(in.readNBytes(ERROR_BYTES_MAX));
         }
+    }
+
+    /** Says what may help when the token server refuses. Only a login asks for no scope. */
+    private static String advice(RegistryCredentials shown, String scopes) {
+        if (scopes.isEmpty()) {
+            return "check the user name, and the password or access token";
+        }
+        if (shown.equals(RegistryCredentials.NONE)) {
+            return "check the name, or run 'docker login'";
+        }
+        return "run 'docker login' with valid credentials"
+                + (scopes.contains(":pull,push") ? "" : ", or 'docker logout' for a public image");
     }
 
     /** Shows the credentials to a server; returns what stands for the password from now on, or nothing. */
@@ -539,67 +601,11 @@ final class RegistryTransport {
         HttpURLConnection connection = send(endpoint, Request.of("GET", uri, Map.of()), authorization);
         int status = connection.getResponseCode();
         if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
-            RegistryException error = toException(connection, status);
-            throw new RegistryException(error.kind(), "Get \"" + uri + "\": " + error.getMessage());
+            RegistryException error = RegistryErrors.of(connection, status);
+            throw error.withMessage("Get \"" + uri + "\": " + error.getMessage());
         }
         drain(connection);
         return identityToken;
-    }
-
-    /** Puts a refusal into the words that Docker has for it. */
-    private static RegistryException toException(HttpURLConnection connection, int status) {
-        String text = "";
-        String code = "";
-        try (InputStream in = connection.getErrorStream()) {
-            if (in != null) {
-                byte[] body = in.readNBytes(ERROR_BYTES_MAX);
-                List<OciJson> errors = OciJson.parse(body).objects("errors");
-                if (!errors.isEmpty()) {
-                    code = errors.getFirst().string("code");
-                    text = code.toLowerCase(Locale.ROOT).replace('_', ' ') + ": "
-                            + errors.getFirst().string("message");
-                }
-            }
-        } catch (IOException e) {
-            // It says nothing that can be understood; the status has to do.
-        }
-        if (text.isEmpty()) {
-            text = "received unexpected HTTP status: " + status + " " + phrase(connection);
-        }
-        if (status == HttpURLConnection.HTTP_PROXY_AUTH) {
-            text = "proxy authentication required: add the credentials to the proxy URL, as in"
-                    + " http://USER:PASSWORD@HOST:PORT";
-        }
-        Kind kind = switch (status) {
-            case HttpURLConnection.HTTP_UNAUTHORIZED, HttpURLConnection.HTTP_FORBIDDEN -> Kind.DENIED;
-            case HttpURLConnection.HTTP_NOT_FOUND ->
-                switch (code) {
-                    case "NAME_UNKNOWN" -> Kind.DENIED;
-                    // The server has lost the upload, or another one answers now: a new upload may work.
-                    case "BLOB_UPLOAD_UNKNOWN" -> Kind.UNAVAILABLE;
-                    default -> Kind.NOT_FOUND;
-                };
-            case TOO_MANY_REQUESTS, HttpURLConnection.HTTP_CLIENT_TIMEOUT -> Kind.UNAVAILABLE;
-            default -> status >= 500 ? Kind.UNAVAILABLE : Kind.INVALID;
-        };
-        Duration pause = Duration.ZERO;
-        String wanted = connection.getHeaderField("Retry-After");
-        if (wanted != null && kind == Kind.UNAVAILABLE) {
-            pause = RegistryHeaders.retryAfter(wanted, Instant.now());
-            if (pause.compareTo(RETRY_AFTER_MAX) > 0) {
-                text += "; retry after " + pause.toSeconds() + " seconds";
-            }
-        }
-        return new RegistryException(kind, text, status, pause);
-    }
-
-    private static String phrase(HttpURLConnection connection) {
-        try {
-            String phrase = connection.getResponseMessage();
-            return phrase == null ? "" : phrase;
-        } catch (IOException e) {
-            return "";
-        }
     }
 
     /** Reads what is left of an answer, so that the connection can be used again. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.skep.common.MediaTypes;
 import io.skep.image.distribution.DistributionClient.Endpoint;
 import io.skep.image.distribution.RegistryException.Kind;
+import io.skep.image.distribution.RegistryTransport.Body;
 import io.skep.image.distribution.RegistryTransport.Request;
 import io.skep.image.oci.ArtifactManifest;
 import io.skep.image.oci.ContentDescriptor;
@@ -272,9 +273,8 @@ public final class Repository {
             }
             String sign = place.get().getRawQuery() == null ? "?" : "&";
             URI whole = URI.create(place.get() + sign + "digest=" + RegistryTransport.encode(digest));
-            Map<String, String> headers = Map.of("Content-Type", "application/octet-stream");
             RegistryTransport.drain(
-                    calls.execute(endpoint, new Request("PUT", whole, headers, size, source::writeTo, "", false)));
+                    calls.execute(endpoint, Request.of("PUT", whole, Body.blob(size, source::writeTo))));
             return false;
         }));
     }
@@ -289,7 +289,7 @@ public final class Repository {
             try {
                 answer = calls.execute(
                         endpoint,
-                        new Request("POST", mount, Map.of(), 0, out -> {}, "repository:" + other + ":pull", false));
+                        new Request("POST", mount, Map.of(), Body.EMPTY, "repository:" + other + ":pull", false));
             } catch (RegistryException e) {
                 if (e.kind() == Kind.UNAVAILABLE) {
                     throw e;
@@ -298,7 +298,7 @@ public final class Repository {
             }
         }
         if (answer == null) {
-            answer = calls.execute(endpoint, new Request("POST", uri, Map.of(), 0, out -> {}, "", false));
+            answer = calls.execute(endpoint, Request.of("POST", uri, Body.EMPTY));
         }
         String location = RegistryHeaders.value(answer, "Location");
         RegistryTransport.drain(answer);
@@ -316,15 +316,7 @@ public final class Repository {
     public void putManifest(String version, String mediaType, byte[] bytes) throws IOException, InterruptedException {
         withFailover(endpoint -> {
             RegistryTransport.drain(calls.executeWithRetries(
-                    endpoint,
-                    new Request(
-                            "PUT",
-                            uri(endpoint, "manifests/" + version),
-                            Map.of("Content-Type", mediaType),
-                            bytes.length,
-                            out -> out.write(bytes),
-                            "",
-                            false)));
+                    endpoint, Request.of("PUT", uri(endpoint, "manifests/" + version), Body.of(mediaType, bytes))));
             return true;
         });
     }

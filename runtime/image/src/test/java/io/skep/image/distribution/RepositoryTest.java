@@ -277,6 +277,83 @@ final class RepositoryTest {
     }
 
     @Test
+    void reportsRateLimitAtOnceUnlessItIsShort() {
+        String limit = "{\"errors\":[{\"code\":\"TOOMANYREQUESTS\",\"message\":\"pull rate limit\"}]}";
+        String manifest = "GET /v2/hive/bee/manifests/1";
+        server.on(manifest, with(429, limit));
+        assertThatThrownBy(() -> repository().getManifest("1")).hasMessage("toomanyrequests: pull rate limit");
+        server.on(manifest, with(429, "slow down\n", "Content-Type: text/plain", "Retry-After: 60"));
+        assertThatThrownBy(() -> repository().getManifest("1"))
+                .hasMessage("toomanyrequests: slow down; retry after 60 seconds");
+        assertThat(server.requests).containsExactly("GET /v2/", manifest, "GET /v2/", manifest);
+    }
+
+    @Test
+    void neverRequestsScopeOfPingChallenge() throws Exception {
+        String challenge = "WWW-Authenticate: Bearer realm=\"http://" + other.address
+                + "/token\",service=hive,scope=\"repository:user/image:pull\"";
+        String token = "GET /token?service=hive&scope=repository%3Ahive%2Fbee%3Apull%2Cpush";
+        server.on("GET /v2/", with(401, "", challenge));
+        // An expired token gets the same challenge.
+        server.on("GET /v2/hive/bee/tags/list", with(401, "", challenge), with(200, "{\"tags\":[\"1\"]}"));
+        other.on(token, with(200, "{\"token\":\"old\"}"), with(200, "{\"token\":\"new\"}"));
+        assertThat(repository(Duration.ofSeconds(20), RegistryCredentials.NONE).tags())
+                .containsExactly("1");
+        assertThat(other.requests).containsExactly(token, token);
+    }
+
+    @Test
+    void showsReasonOfTokenServerAndAsksItOnce() throws Exception {
+        server.on("GET /v2/", with(401, "", "WWW-Authenticate: Bearer realm=\"http://" + other.address + "/token\""));
+        String token = "GET /token?service=&scope=repository%3Ahive%2Fbee%3Apull%2Cpush&account=bee";
+        for (String body : List.of(
+                "{\"details\":\"token has expired\"}",
+                "{\"error\":\"invalid_grant\",\"error_description\":\"token has expired\"}",
+                "{\"errors\":[{\"code\":\"UNAUTHORIZED\",\"message\":\"token has expired\"}]}",
+                "token has expired")) {
+            other.on(token, with(401, body, "Content-Type: text/plain"))
+                    .requests
+                    .clear();
+            Repository repository = repository();
+            assertThat(repository.head("1")).isEmpty();
+            assertThatThrownBy(() -> repository.getManifest("1"))
+                    .hasMessageStartingWith(
+                            "unauthorized: token has expired (from the token server " + other.address + "); run");
+            assertThat(other.requests).hasSize(1);
+        }
+        other.on(token, with(404, ""));
+        assertThatThrownBy(() -> repository().hasBlob(DIGEST)).hasMessageContaining("404 Not Found (from the token");
+    }
+
+    @Test
+    void showsReasonOfDeniedPush() {
+        String denied = "{\"errors\":[{\"code\":\"UNAUTHORIZED\",\"message\":\"read-only robot\"}]}";
+        server.on("POST " + UPLOADS, with(401, denied)).on(MANIFEST, with(401, denied));
+        assertThatThrownBy(() -> upload(10, "")).hasMessage("unauthorized: read-only robot");
+        assertThatThrownBy(() -> repository().putManifest("1", "text/plain", new byte[1]))
+                .hasMessage("unauthorized: read-only robot");
+    }
+
+    @Test
+    void asksForAnotherTokenOnlyIfInsufficientScopeNamesAnotherResource() throws Exception {
+        String challenge = "WWW-Authenticate: Bearer realm=\"http://" + other.address + "/token\",service=hive";
+        String insufficient = challenge + ",error=\"insufficient_scope\",scope=\"repository:hive/%s:pull\"";
+        String token = "GET /token?service=hive&scope=repository%3Ahive%2Fbee%3Apull%2Cpush";
+        String wider = token + "&scope=repository%3Ahive%2Fbase%3Apull";
+        other.on(token, with(200, "{\"token\":\"narrow\"}")).on(wider, with(200, "{\"token\":\"wide\"}"));
+        server.on("GET /v2/", with(401, "", challenge));
+        server.on("HEAD " + BLOB, with(401, "", insufficient.formatted("bee")));
+        Repository repository = repository(Duration.ofSeconds(20), RegistryCredentials.NONE);
+        assertThatThrownBy(() -> repository.hasBlob(DIGEST))
+                .hasMessage("denied: requested access to the resource is denied");
+        assertThat(other.requests).containsExactly(token);
+
+        server.on("HEAD " + BLOB, with(401, "", insufficient.formatted("base")), with(200, ""));
+        assertThat(repository.hasBlob(DIGEST)).isTrue();
+        assertThat(other.requests).containsExactly(token, wider);
+    }
+
+    @Test
     void listsManyTags() throws Exception {
         String page =
                 IntStream.range(0, 6000).mapToObj(each -> "\"" + each + "\"").collect(Collectors.joining(","));

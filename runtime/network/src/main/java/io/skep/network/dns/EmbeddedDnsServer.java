@@ -36,6 +36,11 @@ public final class EmbeddedDnsServer implements AutoCloseable {
         /** Returns the addresses of a name, or nothing when it is not known. */
         Optional<List<InetAddress>> addresses(String name);
 
+        /** Whether an address comes first in a response; the others are shuffled. */
+        default boolean isPreferred(InetAddress address) {
+            return false;
+        }
+
         /** Returns the name of an address. */
         Optional<String> name(InetAddress address);
     }
@@ -139,6 +144,10 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                     if (found.isPresent()) {
                         List<InetAddress> shuffled = new ArrayList<>(found.get());
                         Collections.shuffle(shuffled, random);
+                        List<InetAddress> preferred =
+                                shuffled.stream().filter(names::isPreferred).toList();
+                        shuffled.removeAll(preferred);
+                        shuffled.addAll(0, preferred);
                         yield question.addressResponse(
                                 question.type() == DnsQuestion.TYPE_MX ? List.of() : shuffled, TTL_SECONDS, datagram);
                     }

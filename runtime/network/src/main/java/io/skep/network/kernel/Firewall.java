@@ -220,6 +220,8 @@ public final class Firewall {
                     Integer.toString(each.targetPort()));
         }
         text.append(" }\n chain prerouting {\n  type nat hook prerouting priority dstnat; policy accept;\n");
+        // NAT precedes the kernel's check for martian destinations, so the LAN could reach ports on the loopback.
+        line(text, "ip daddr 127.0.0.0/8 return");
         line(text, "fib daddr type local jump published");
         text.append(" }\n chain output {\n  type nat hook output priority -100; policy accept;\n");
         // Of IPv6 the loopback cannot be routed to a bridge: a proxy of the engine answers there.

@@ -81,6 +81,7 @@ public final class Netlink implements AutoCloseable {
 
     private static final int ADDRESS_ADDRESS = 1;
     private static final int ADDRESS_LOCAL = 2;
+    private static final int IFA_F_PERMANENT = 0x80;
     private static final int ADDRESS_BROADCAST = 4;
     private static final int ADDRESS_NO_DUPLICATE_DETECTION = 2;
 
@@ -381,6 +382,18 @@ public final class Netlink implements AutoCloseable {
 
     /** Returns the addresses of all links by their index, each with its prefix. */
     Map<Integer, List<Subnet>> addresses() throws IOException {
+        return addressesWithout(0);
+    }
+
+    /** Returns the addresses of all links that expire, as those from DHCP and router advertisements do. */
+    public List<InetAddress> leasedAddresses() throws IOException {
+        return addressesWithout(IFA_F_PERMANENT).values().stream()
+                .flatMap(List::stream)
+                .map(Subnet::address)
+                .toList();
+    }
+
+    private Map<Integer, List<Subnet>> addressesWithout(int excludedFlags) throws IOException {
         Map<Integer, List<Subnet>> addresses = new HashMap<>();
         NetlinkMessage message = new NetlinkMessage(GET_ADDRESS, REQUEST | DUMP)
                 .bytes(0, 0, 0, 0)
@@ -388,7 +401,8 @@ public final class Netlink implements AutoCloseable {
         for (ByteBuffer each : request(message, NEW_ADDRESS)) {
             each.get();
             int length = each.get() & 0xff;
-            each.getShort();
+            int flags = each.get() & 0xff;
+            each.get();
             int index = each.getInt();
             byte[] found = null;
             for (Attribute attribute : attributes(each)) {
@@ -396,7 +410,7 @@ public final class Netlink implements AutoCloseable {
                     found = attribute.bytes();
                 }
             }
-            if (found != null) {
+            if (found != null && (flags & excludedFlags) == 0) {
                 addresses.computeIfAbsent(index, _ -> new ArrayList<>()).add(new Subnet(address(found), length));
             }
         }

@@ -49,6 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNetworks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNetworks.class);
     private static final int MTU_DEFAULT = 1500;
+    private static final int MTU_MIN_IPV6 = 1280;
     private static final int TUNNEL_BYTES = 50;
     private static final int TUNNEL_BYTES_IPV6 = 70;
     private static final int SHORT_ID = 12;
@@ -76,6 +77,7 @@ public final class ClusterNetworks implements AutoCloseable {
     /** This node's containers, by id. */
     private final Map<String, OverlayContainer> containers = new HashMap<>();
 
+    private Map<String, Map<String, Set<String>>> missingAliases = Map.of();
     private @Nullable NodeNetworkConfig config;
     private @Nullable Gossip gossip;
 
@@ -240,6 +242,14 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- networks
 
+    private JoinedNetwork joined(OverlayNetwork network) {
+        return networks.computeIfAbsent(network.id(), id -> {
+            JoinedNetwork joined = new JoinedNetwork(network);
+            joined.setMissingAliases(missingAliases.getOrDefault(id, Map.of()));
+            return joined;
+        });
+    }
+
     private Path file(OverlayNetwork network) {
         String id = network.id();
         return directory.resolve(
@@ -252,19 +262,11 @@ public final class ClusterNetworks implements AutoCloseable {
         NodeNetworkConfig current = requireConfig();
         if (links == null) {
             boolean ipv6 = current.dataAddress().getAddress().length == 16;
+            int mtu = containerMtu(joined.network, current.dataAddress(), ipv6);
             if (joined.network.encrypted()) {
                 encryption.enable(joined.network, current, networks.values());
             }
-            int underlayMtu = joined.network.mtu() > 0 ? joined.network.mtu() : pathMtu(current.dataAddress());
-            int mtu = underlayMtu - (ipv6 ? TUNNEL_BYTES_IPV6 : TUNNEL_BYTES);
-            links = OverlayLinks.open(
-                    host,
-                    file(joined.network),
-                    mark,
-                    joined.network,
-                    current.vxlanPort(),
-                    joined.network.encrypted() ? OverlayEncryption.mtu(mtu) : mtu,
-                    ipv6);
+            links = OverlayLinks.open(host, file(joined.network), mark, joined.network, current.vxlanPort(), mtu, ipv6);
             joined.links = links;
             Set<String> kept = joined.endpoints.values().stream()
                     .map(OverlayEndpoint::hostLink)
@@ -274,6 +276,23 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         announcer.joinNetwork(joined);
         return links;
+    }
+
+    /** Returns the MTU that encapsulation leaves, or fails if the kernel would turn IPv6 off at that MTU. */
+    private int containerMtu(OverlayNetwork network, InetAddress dataAddress, boolean ipv6Underlay) throws IOException {
+        int underlay = network.mtu() > 0 ? network.mtu() : pathMtu(dataAddress);
+        int tunnelBytes = ipv6Underlay ? TUNNEL_BYTES_IPV6 : TUNNEL_BYTES;
+        int mtu = network.encrypted() ? OverlayEncryption.mtu(underlay - tunnelBytes) : underlay - tunnelBytes;
+        if (mtu < MTU_MIN_IPV6 && network.hasIpv6()) {
+            int needed = MTU_MIN_IPV6 + tunnelBytes + (network.encrypted() ? OverlayEncryption.BYTES : 0);
+            String source = network.mtu() > 0
+                    ? "its option com.docker.network.driver.mtu"
+                    : "the MTU of the interface with the address " + Subnet.text(dataAddress);
+            throw new IOException("network " + network.name() + " cannot use IPv6, which needs an MTU of "
+                    + MTU_MIN_IPV6 + ": " + source + " is " + underlay + ", and encapsulation leaves " + mtu
+                    + "; raise it to " + needed + ", or create the network without --ipv6");
+        }
+        return mtu;
     }
 
     private int pathMtu(InetAddress address) throws IOException {
@@ -319,7 +338,7 @@ public final class ClusterNetworks implements AutoCloseable {
                 throw new IOException(
                         "network " + network.name() + " is a swarm network, but this node is not part of a swarm");
             }
-            JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
+            JoinedNetwork joined = joined(network);
             boolean done = false;
             try {
                 links = joined.links == null ? startNetwork(joined) : joined.links;
@@ -352,7 +371,7 @@ public final class ClusterNetworks implements AutoCloseable {
 
     /** Adds a container to the cluster-wide DNS of a node-local network. */
     public synchronized void joinDnsOnly(OverlayNetwork network, OverlayEndpoint endpoint) {
-        JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
+        JoinedNetwork joined = joined(network);
         joined.endpoints.put(endpoint.id(), endpoint);
         announcer.joinNetwork(joined);
     }
@@ -360,7 +379,7 @@ public final class ClusterNetworks implements AutoCloseable {
     /** Adopts the endpoint of a running container from a previous process. */
     public synchronized void adopt(OverlayNetwork network, OverlayEndpoint endpoint, NetworkNamespace container)
             throws IOException {
-        JoinedNetwork joined = networks.computeIfAbsent(network.id(), _ -> new JoinedNetwork(network));
+        JoinedNetwork joined = joined(network);
         joined.endpoints.put(endpoint.id(), endpoint);
         trackContainer(network, endpoint, container).adopted = true;
         if (config != null) {
@@ -445,6 +464,31 @@ public final class ClusterNetworks implements AutoCloseable {
                                 .toList()));
             }
         }
+    }
+
+    /** Sets the aliases of a task's service that may change while it runs. Its connections are not affected. */
+    public synchronized void setAliases(String networkId, String endpointId, Set<String> aliases) {
+        JoinedNetwork joined = networks.get(networkId);
+        if (joined != null && joined.endpoints.containsKey(endpointId)) {
+            announcer.setAliases(joined, endpointId, aliases);
+        }
+    }
+
+    /**
+     * Sets the aliases that this node resolves although the services' tasks do not announce them, because their engines
+     * cannot add an alias to a running task.
+     *
+     * @param aliases by network id, then by service id
+     */
+    public synchronized void setMissingAliases(Map<String, Map<String, Set<String>>> aliases) {
+        missingAliases = Map.copyOf(aliases);
+        networks.forEach((id, joined) -> joined.setMissingAliases(aliases.getOrDefault(id, Map.of())));
+    }
+
+    /** Whether a local endpoint is in DNS and load balancing: it has been announced, and not withdrawn. */
+    public synchronized boolean isServing(String networkId, String endpointId) {
+        JoinedNetwork joined = networks.get(networkId);
+        return joined != null && joined.serving.contains(endpointId);
     }
 
     /** Completes when all that was announced so far is in this node's kernel and has been handed to gossip. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param serviceId empty for a standalone container
  * @param serviceNames aliases of the service
  * @param virtualAddress the service's virtual IP on this network, or null for DNS round robin
- * @param ports ingress ports; only on the ingress network
+ * @param ports ingress ports and bound ports; only on the ingress network
  * @param gatewayBridgeAddress the container's address on the gateway bridge; only on the ingress network
  */
 public record EndpointAnnouncement(
@@ -53,7 +53,8 @@ public record EndpointAnnouncement(
                 .setEndpointIp(Subnet.text(addresses.getFirst()))
                 .addAllMoreEndpointIps(
                         addresses.stream().skip(1).map(Subnet::text).toList())
-                .addAllIngressPorts(ServiceBindings.records(ports))
+                .addAllIngressPorts(ServiceBindings.records(ports, false))
+                .addAllBoundPorts(ServiceBindings.records(ports, true))
                 .addAllAliases(serviceNames.stream().sorted().toList())
                 .addAllTaskAliases(names.stream().sorted().toList())
                 .build();

@@ -5,6 +5,7 @@ import io.skep.gossip.wire.PeerRecord;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +46,15 @@ final class JoinedNetwork {
     /** The announced records of these endpoints. */
     final Map<String, EndpointRecord> own = new HashMap<>();
 
+    /** Those of these endpoints whose record is enabled and has reached this node's load balancer. */
+    final Set<String> serving = new HashSet<>();
+
+    /** The changeable service aliases of these endpoints. */
+    final Map<String, Set<String>> aliases = new HashMap<>();
+
+    /** The {@link AliasRecords} that these endpoints have announced: by endpoint id, then by key. */
+    final Map<String, Map<String, EndpointRecord>> aliasRecords = new HashMap<>();
+
     /** The gateway bridge addresses of these endpoints; only on the ingress network. */
     final Map<String, InetAddress> gatewayBridgeAddresses = new HashMap<>();
 
@@ -61,15 +71,23 @@ final class JoinedNetwork {
     /** Peer addresses in the kernel that had no record at the last sweep. */
     Set<InetAddress> stalePeers = Set.of();
 
+    /** Aliases that tasks on other engines do not announce, by service id. */
+    private Map<String, Set<String>> missingAliases = Map.of();
+
     private @Nullable OverlayDnsRecords names;
 
     JoinedNetwork(OverlayNetwork network) {
         this.network = network;
     }
 
+    /** Returns the records of all endpoints, without {@link AliasRecords}. */
     List<EndpointRecord> allRecords() {
-        List<EndpointRecord> all = new ArrayList<>(own.values());
-        records.values().forEach(each -> all.add(each.value()));
+        List<EndpointRecord> all = new ArrayList<>();
+        forEachRecord((key, record) -> {
+            if (!AliasRecords.isAliasKey(key)) {
+                all.add(record);
+            }
+        });
         return all;
     }
 
@@ -99,11 +117,16 @@ final class JoinedNetwork {
     }
 
     /** Returns the host that a container of another node is on. */
-    Optional<InetAddress> host(String endpoint) {
-        RemoteEntry<PeerRecord> peer = peers.get(endpoint);
+    Optional<InetAddress> host(String key) {
+        RemoteEntry<PeerRecord> peer = peers.get(AliasRecords.endpointId(key));
         return peer == null
                 ? Optional.empty()
                 : OverlayDnsRecords.address(peer.value().getTunnelEndpointIp());
+    }
+
+    void setMissingAliases(Map<String, Set<String>> aliases) {
+        missingAliases = aliases;
+        invalidateNames();
     }
 
     void invalidateNames() {
@@ -121,6 +144,7 @@ final class JoinedNetwork {
     /** Returns all records; an orphaned task has a name only while no other one of its service has. */
     private List<EndpointRecord> namedRecords() {
         List<EndpointRecord> named = new ArrayList<>(own.values());
+        aliasRecords.values().forEach(each -> named.addAll(each.values()));
         records.values().stream().filter(each -> !each.orphaned()).forEach(each -> named.add(each.value()));
         Set<String> served = named.stream()
                 .filter(each -> !each.getServiceDisabled())
@@ -130,6 +154,10 @@ final class JoinedNetwork {
         orphanedRecords().stream()
                 .filter(each -> !served.contains(each.getServiceId()))
                 .forEach(named::add);
+        named.replaceAll(each -> {
+            Set<String> more = missingAliases.get(each.getServiceId());
+            return more == null ? each : each.toBuilder().addAllAliases(more).build();
+        });
         return named;
     }
 }

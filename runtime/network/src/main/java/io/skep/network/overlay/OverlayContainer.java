@@ -27,6 +27,11 @@ final class OverlayContainer {
     }
 
     ServiceNetwork.Attachment attachment() {
-        return new ServiceNetwork.Attachment(namespace, networks, ingress, ports);
+        // Bound ports stay closed on the ingress network, which Docker Engines and the tasks of all stacks share.
+        return new ServiceNetwork.Attachment(
+                namespace,
+                networks,
+                ingress,
+                ports.stream().filter(port -> port.address() == null).toList());
     }
 }

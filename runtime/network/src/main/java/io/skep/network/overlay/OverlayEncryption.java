@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OverlayEncryption {
     /** The ESP overhead of each packet. */
-    private static final int BYTES = 26;
+    static final int BYTES = 26;
 
     private final NetworkNamespace host;
     private final Ipsec ipsec;

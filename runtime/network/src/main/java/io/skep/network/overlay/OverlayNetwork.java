@@ -25,6 +25,10 @@ public record OverlayNetwork(
         return new OverlayNetwork(id, name, List.of(), 0, false, false, false);
     }
 
+    boolean hasIpv6() {
+        return segments.stream().flatMap(each -> each.gateways().stream()).anyMatch(each -> !each.isIpv4());
+    }
+
     boolean isNodeLocal() {
         return segments.isEmpty();
     }

@@ -112,7 +112,17 @@ final class RemoteEndpoints {
 
     /** Removes a peer record. Its kernel entries stay until {@link #sweep} deletes them. */
     private void removePeer(JoinedNetwork joined, String endpoint) {
-        if (joined.peers.remove(endpoint) != null && joined.network.ingress()) {
+        RemoteEntry<PeerRecord> removed = joined.peers.remove(endpoint);
+        if (removed == null) {
+            return;
+        }
+        // A fixed address moves with its task, so another record may have it, and the kernel may point at this one.
+        for (RemoteEntry<PeerRecord> other : joined.peers.values()) {
+            if (other.value().getEndpointIp().equals(removed.value().getEndpointIp())) {
+                program(joined, other.value());
+            }
+        }
+        if (joined.network.ingress()) {
             bindings.peersChanged(joined);
         }
     }

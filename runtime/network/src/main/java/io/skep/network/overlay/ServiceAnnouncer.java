@@ -75,6 +75,9 @@ final class ServiceAnnouncer {
             gossip.join(joined.network.id());
             joined.endpoints.values().forEach(each -> announcePeer(joined, each));
             joined.own.forEach((id, record) -> gossipEndpoint(joined, id, record));
+            joined.aliasRecords
+                    .values()
+                    .forEach(each -> each.forEach((key, record) -> gossipEndpoint(joined, key, record)));
         }
     }
 
@@ -111,7 +114,9 @@ final class ServiceAnnouncer {
             joined.invalidateNames();
             bindings.changed(joined, before, record);
             if (record.getServiceDisabled()) {
+                joined.serving.remove(endpointId);
                 gossipEndpoint(joined, endpointId, record);
+                syncAliases(joined, endpointId);
             } else {
                 // Other nodes must not send traffic before this node can forward it.
                 services.whenApplied(timer.locked(() -> gossipLatestEndpoint(joined, endpointId)));
@@ -122,7 +127,39 @@ final class ServiceAnnouncer {
     private void gossipLatestEndpoint(JoinedNetwork joined, String endpointId) {
         EndpointRecord newest = joined.own.get(endpointId);
         if (newest != null && networks.get(joined.network.id()) == joined) {
+            if (!newest.getServiceDisabled()) {
+                joined.serving.add(endpointId);
+            }
             gossipEndpoint(joined, endpointId, newest);
+            syncAliases(joined, endpointId);
+        }
+    }
+
+    /** Replaces an endpoint's changeable service aliases. They are announced while the endpoint is. */
+    void setAliases(JoinedNetwork joined, String endpointId, Set<String> aliases) {
+        joined.aliases.put(endpointId, Set.copyOf(aliases));
+        if (joined.serving.contains(endpointId)) {
+            syncAliases(joined, endpointId);
+        }
+    }
+
+    private void syncAliases(JoinedNetwork joined, String endpointId) {
+        EndpointRecord record = joined.own.get(endpointId);
+        Map<String, EndpointRecord> wanted = record == null
+                ? Map.of()
+                : AliasRecords.of(
+                        joined.network, endpointId, record, joined.aliases.getOrDefault(endpointId, Set.of()));
+        Map<String, EndpointRecord> before =
+                wanted.isEmpty() ? joined.aliasRecords.remove(endpointId) : joined.aliasRecords.put(endpointId, wanted);
+        joined.invalidateNames();
+        // The new records first, so that a name which stays always resolves.
+        wanted.forEach((key, each) -> gossipEndpoint(joined, key, each));
+        if (before != null && gossip != null) {
+            for (String key : before.keySet()) {
+                if (!wanted.containsKey(key)) {
+                    gossip.remove(joined.network.id(), Gossip.ENDPOINTS, key);
+                }
+            }
         }
     }
 
@@ -191,6 +228,9 @@ final class ServiceAnnouncer {
             drain.done().complete(null);
         }
         joined.gatewayBridgeAddresses.remove(endpointId);
+        joined.serving.remove(endpointId);
+        joined.aliases.remove(endpointId);
+        syncAliases(joined, endpointId);
         joined.invalidateNames();
         bindings.changed(joined, before, null);
         if (gossip != null) {

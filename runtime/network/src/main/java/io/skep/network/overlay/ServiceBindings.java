@@ -209,14 +209,14 @@ final class ServiceBindings {
             return;
         }
         Set<String> ready = ready(ingress, records);
-        Map<InetAddress, ServiceNetwork.Task> tasks = new HashMap<>();
-        locations.forEach((endpoint, at) -> {
-            InetAddress address =
-                    Subnet.address(requireNonNull(records.get(endpoint)).getEndpointIp());
-            tasks.put(address, new ServiceNetwork.Task(address, ready.contains(endpoint), at));
-        });
-        EndpointRecord any = records.values().iterator().next();
-        services.publish(serviceId, any.getServiceName(), ports(any), tasks.values());
+        Map<InetAddress, String> endpoints = new HashMap<>();
+        records.forEach((endpoint, record) -> endpoints.put(Subnet.address(record.getEndpointIp()), endpoint));
+        Map<List<ServiceNetwork.Port>, List<ServiceNetwork.Task>> tasks = new HashMap<>();
+        endpoints.forEach((address, endpoint) -> tasks.computeIfAbsent(
+                        ports(requireNonNull(records.get(endpoint))), _ -> new ArrayList<>())
+                .add(new ServiceNetwork.Task(
+                        address, ready.contains(endpoint), requireNonNull(locations.get(endpoint)))));
+        services.publish(serviceId, records.values().iterator().next().getServiceName(), tasks);
     }
 
     /** Returns where a task is, or nothing until it is known how it is reached. */
@@ -232,17 +232,28 @@ final class ServiceBindings {
     }
 
     private static List<ServiceNetwork.Port> ports(EndpointRecord record) {
-        return record.getIngressPortsList().stream()
-                .map(each -> new ServiceNetwork.Port(
-                        each.getProtocol().name().toLowerCase(Locale.ROOT),
-                        each.getPublishedPort(),
-                        each.getTargetPort()))
-                .toList();
+        List<ServiceNetwork.Port> ports = new ArrayList<>();
+        record.getIngressPortsList().forEach(each -> ports.add(port(each, null)));
+        for (PortConfig each : record.getBoundPortsList()) {
+            OverlayDnsRecords.address(each.getAddress()).ifPresent(address -> ports.add(port(each, address)));
+        }
+        return ports;
     }
 
-    static List<PortConfig> records(List<ServiceNetwork.Port> ports) {
+    private static ServiceNetwork.Port port(PortConfig port, @Nullable InetAddress address) {
+        return new ServiceNetwork.Port(
+                port.getProtocol().name().toLowerCase(Locale.ROOT),
+                port.getPublishedPort(),
+                port.getTargetPort(),
+                address);
+    }
+
+    /** Returns either the bound ports or the ingress ports, as they are gossiped. */
+    static List<PortConfig> records(List<ServiceNetwork.Port> ports, boolean bound) {
         return ports.stream()
+                .filter(each -> (each.address() != null) == bound)
                 .map(each -> PortConfig.newBuilder()
+                        .setAddress(each.address() == null ? "" : Subnet.text(each.address()))
                         .setProtocol(PortConfig.Protocol.valueOf(each.protocol().toUpperCase(Locale.ROOT)))
                         .setPublishedPort(each.published())
                         .setTargetPort(each.target())

@@ -89,8 +89,8 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
-    public void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
-        mesh.publish(service, name, ports, tasks);
+    public void publish(String service, String name, Map<List<Port>, List<Task>> tasks) {
+        mesh.publish(service, name, tasks);
     }
 
     @Override

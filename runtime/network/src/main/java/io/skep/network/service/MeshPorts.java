@@ -2,24 +2,28 @@ package io.skep.network.service;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
-import io.skep.network.service.ServiceNetwork.Port;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The host ports that the routing mesh has bound. A port that another process holds is left to it, and reported as a
- * node condition until it can be bound.
+ * node condition until it can be bound. A port on an address that this host lacks is left alone: it is another node's.
  *
  * <p>Not thread-safe.
  */
@@ -29,13 +33,22 @@ final class MeshPorts {
     private static final InetAddress ANY_IPV6 = InetAddress.ofLiteral("::");
     private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
 
+    /** The mesh carries only IPv4, so a port on an IPv6 address is relayed to one of these, which stands for it. */
+    private static final Subnet RELAY_TARGETS = Subnet.parse("127.250.0.0/16");
+
+    /** @param translated the IPv4 address at which the kernel has to translate the port; 0.0.0.0 for all */
+    private record Binding(InetAddress translated, List<Closeable> sockets) {}
+
     private final NetworkNamespace host;
     private final PortReservations reservations;
     private final NodeConditions conditions;
-    private final Map<Port, List<Closeable>> held = new HashMap<>();
+    private final Map<HostPort, Binding> held = new HashMap<>();
 
     /** The names of the services whose ports could not be bound. */
-    private final Map<Port, String> conflicts = new HashMap<>();
+    private final Map<HostPort, String> conflicts = new HashMap<>();
+
+    /** Whether this host had each address that ports are bound to and that may come and go. */
+    private final Map<InetAddress, Boolean> addresses = new HashMap<>();
 
     MeshPorts(NetworkNamespace host, PortReservations reservations, NodeConditions conditions) {
         this.host = host;
@@ -46,20 +59,23 @@ final class MeshPorts {
     /**
      * Binds these ports and releases all others.
      *
-     * @param wanted the name of each port's service
+     * @param all the name of each port's service
      */
-    void reserve(Map<Port, String> wanted) throws IOException {
-        for (Port port : List.copyOf(held.keySet())) {
+    void reserve(Map<HostPort, String> all) throws IOException {
+        addresses.clear();
+        Map<HostPort, String> wanted = new HashMap<>(all);
+        wanted.keySet().removeIf(port -> !isOnThisHost(port));
+        for (HostPort port : List.copyOf(held.keySet())) {
             if (!wanted.containsKey(port)) {
-                for (Closeable each : Objects.requireNonNull(held.remove(port))) {
+                for (Closeable each : Objects.requireNonNull(held.remove(port)).sockets()) {
                     each.close();
                 }
             }
         }
-        for (Port port : List.copyOf(conflicts.keySet())) {
+        for (HostPort port : List.copyOf(conflicts.keySet())) {
             if (!Objects.equals(conflicts.get(port), wanted.get(port)) || isFree(port)) {
                 conflicts.remove(port);
-                conditions.clear(NodeCondition.Type.PORT_CONFLICT, subject(port));
+                conditions.clear(NodeCondition.Type.PORT_CONFLICT, port.toString());
             }
         }
         wanted.forEach((port, service) -> {
@@ -70,8 +86,8 @@ final class MeshPorts {
                     conflicts.put(port, service);
                     conditions.raise(new NodeCondition(
                             NodeCondition.Type.PORT_CONFLICT,
-                            subject(port),
-                            "port " + subject(port) + " of service " + service + " is not published on this node: "
+                            port.toString(),
+                            "port " + port + " of service " + service + " is not published on this node: "
                                     + e.getMessage(),
                             "stop the process that uses the port or move it to another port, and the service gets the port"
                                     + " automatically; or publish the service on another port"));
@@ -80,23 +96,36 @@ final class MeshPorts {
         });
     }
 
-    boolean holds(Port port) {
-        return held.containsKey(port);
+    private boolean isOnThisHost(HostPort port) {
+        InetAddress address = port.address();
+        return address == null || address.isLoopbackAddress() || addresses.computeIfAbsent(address, this::hasAddress);
     }
 
-    boolean hasConflicts() {
-        return !conflicts.isEmpty();
+    /** Binding any port costs less than listing the interfaces of all containers. */
+    private boolean hasAddress(InetAddress address) {
+        return reservations.isFree("udp", new InetSocketAddress(address, 0));
     }
 
-    /** Whether a port that could not be bound is free by now. */
-    boolean isConflictResolved() {
-        return conflicts.keySet().stream().anyMatch(this::isFree);
+    /** Returns the IPv4 address at which the kernel has to translate a port; empty if the port is not bound here. */
+    Optional<InetAddress> translatedAddress(HostPort port) {
+        return Optional.ofNullable(held.get(port)).map(Binding::translated);
+    }
+
+    /** Whether {@link #isOutdated} may become true. */
+    boolean needsPolling() {
+        return !conflicts.isEmpty() || !addresses.isEmpty();
+    }
+
+    /** Whether a port that could not be bound is free by now, or the host has gained or lost a port's address. */
+    boolean isOutdated() {
+        return conflicts.keySet().stream().anyMatch(this::isFree)
+                || addresses.entrySet().stream().anyMatch(each -> hasAddress(each.getKey()) != each.getValue());
     }
 
     /** Lets tools such as ss show the ports as served. */
     void listen() throws IOException {
-        for (List<Closeable> port : held.values()) {
-            for (Closeable each : port) {
+        for (Binding binding : held.values()) {
+            for (Closeable each : binding.sockets()) {
                 if (each instanceof PortReservations.Reservation reserved) {
                     reserved.listen();
                 }
@@ -104,29 +133,59 @@ final class MeshPorts {
         }
     }
 
-    private boolean isFree(Port port) {
-        return reservations.isFree(port.protocol(), new InetSocketAddress(ANY, port.published()));
+    private boolean isFree(HostPort port) {
+        return reservations.isFree(
+                port.protocol(), new InetSocketAddress(Objects.requireNonNullElse(port.address(), ANY), port.number()));
     }
 
-    private static String subject(Port port) {
-        return port.published() + "/" + port.protocol();
-    }
-
-    private List<Closeable> bind(Port port) throws IOException {
-        int number = port.published();
-        List<Closeable> reserved = new ArrayList<>(reservations.reserve(port.protocol(), List.of(ANY), number, number));
-        try {
-            for (PortReservations.Reservation six :
-                    reservations.reserve(port.protocol(), List.of(ANY_IPV6), number, number)) {
-                reserved.add(six);
-                if (!port.protocol().equals("sctp")) {
-                    // By the host's own rules, it gets from there to a task.
-                    reserved.add(new PortRelay(host, six, new InetSocketAddress(LOOPBACK, number)));
-                }
-            }
-        } catch (IOException e) {
-            LOG.debug("routing mesh: failed to publish port {} on IPv6: {}", subject(port), e.getMessage());
+    private Binding bind(HostPort port) throws IOException {
+        InetAddress address = Objects.requireNonNullElse(port.address(), ANY);
+        if (address instanceof Inet6Address) {
+            InetAddress target = freeRelayTarget(port);
+            return new Binding(target, relay(port, address, target));
         }
-        return reserved;
+        List<Closeable> sockets = new ArrayList<>(List.of(reserve(port, address)));
+        if (port.address() == null) {
+            try {
+                sockets.addAll(
+                        port.protocol().equals("sctp")
+                                ? List.of(reserve(port, ANY_IPV6))
+                                : relay(port, ANY_IPV6, LOOPBACK));
+            } catch (IOException e) {
+                LOG.debug("routing mesh: failed to publish port {} on IPv6: {}", port, e.getMessage());
+            }
+        }
+        return new Binding(address, sockets);
+    }
+
+    private PortReservations.Reservation reserve(HostPort port, InetAddress address) throws IOException {
+        return reservations
+                .reserve(port.protocol(), List.of(address), port.number(), port.number())
+                .getFirst();
+    }
+
+    /** Relays an IPv6 port to an IPv4 address, from where the host's own rules lead to a task. */
+    private List<Closeable> relay(HostPort port, InetAddress address, InetAddress target) throws IOException {
+        PortReservations.Reservation reserved = reserve(port, address);
+        try {
+            return List.of(reserved, new PortRelay(host, reserved, new InetSocketAddress(target, port.number())));
+        } catch (IOException e) {
+            reserved.close();
+            throw e;
+        }
+    }
+
+    private InetAddress freeRelayTarget(HostPort port) {
+        Set<InetAddress> used = new HashSet<>();
+        held.forEach((other, binding) -> {
+            if (other.number() == port.number()) {
+                used.add(binding.translated());
+            }
+        });
+        int offset = 1;
+        while (used.contains(RELAY_TARGETS.at(offset))) {
+            offset++;
+        }
+        return RELAY_TARGETS.at(offset);
     }
 }

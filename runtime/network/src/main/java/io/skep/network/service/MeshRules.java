@@ -8,10 +8,17 @@ import java.net.InetAddress;
 final class MeshRules {
     private static final String BASE = """
              map ports { type inet_proto . inet_service : verdict; }
+             # Ports that are bound to one address. NAT precedes the kernel's check for martian destinations, so
+             # prerouting must not know those on the loopback: any host on the LAN could send to them.
+             map bound { type ipv4_addr . inet_proto . inet_service : verdict; }
+             map loopback { type ipv4_addr . inet_proto . inet_service : verdict; }
              map here { type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }
              map hosts { type ether_addr : mark; }
              map zones { typeof ether saddr : ct zone; }
              set closed { type inet_proto . inet_service; }
+             set closed-bound { type ipv4_addr . inet_proto . inet_service; }
+             # This host as a client of its bound ports: the task's node may have that address too, or no route to it.
+             set own { type ipv4_addr; }
              # Clients that are the node of their task: it would not route the reply to its own address back here.
              set returning { type ipv4_addr . ipv4_addr; }
              chain zone {
@@ -31,15 +38,19 @@ final class MeshRules {
               iifname "LINK" dnat ip addr . port to ip daddr . meta l4proto . th dport map @here
               iifname "LINK" ip daddr PROBED icmp type echo-request dnat to BALANCER
               iifname "LINK" drop
+              fib daddr type local ip daddr . meta l4proto . th dport vmap @bound
               fib daddr type local meta l4proto . th dport vmap @ports
              }
              chain output {
               type nat hook output priority -101;
+              ip daddr . meta l4proto . th dport vmap @loopback
+              fib daddr type local ip daddr . meta l4proto . th dport vmap @bound
               fib daddr type local meta l4proto . th dport vmap @ports
              }
              chain postrouting {
               type nat hook postrouting priority 99;
               oifname "LINK" ip saddr 127.0.0.0/8 HOST
+              oifname "LINK" ip saddr @own HOST
               oifname "LINK" ip saddr SUBNET masquerade
               oifname "LINK" ip saddr . ip daddr @returning masquerade
               oifname "STOCK" masquerade
@@ -58,6 +69,8 @@ final class MeshRules {
               type filter hook input priority filter;
               meta l4proto . th dport @closed meta l4proto tcp reject with tcp reset
               meta l4proto . th dport @closed reject
+              ip daddr . meta l4proto . th dport @closed-bound meta l4proto tcp reject with tcp reset
+              ip daddr . meta l4proto . th dport @closed-bound reject
              }
             """;
 

@@ -19,7 +19,6 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -31,6 +30,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,8 @@ import org.slf4j.LoggerFactory;
  * the untranslated entry for as long as the client retries.
  *
  * <p>A port that another process has bound is not published until it is free; other nodes still reach the tasks here.
+ *
+ * <p>A port that is bound to an address differs only in the first step, which matches that address alone.
  *
  * <p>Thread-safe. Changes are batched and applied on the executor.
  */
@@ -92,7 +95,7 @@ final class RoutingMesh {
     /** Where the rules are by which answers go back to the host that a connection came from. */
     private static final int RULE_PRIORITY = 5170;
 
-    private record PublishedService(String name, List<Port> ports, List<Task> tasks) {}
+    private record PublishedService(String name, Map<List<Port>, List<Task>> tasks) {}
 
     /** The state of the mesh while this node is on the ingress network. */
     private static final class IngressState {
@@ -149,8 +152,8 @@ final class RoutingMesh {
         this.executor = executor;
     }
 
-    void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
-        PublishedService now = new PublishedService(name, List.copyOf(ports), List.copyOf(tasks));
+    void publish(String service, String name, Map<List<Port>, List<Task>> tasks) {
+        PublishedService now = new PublishedService(name, Map.copyOf(tasks));
         synchronized (stateLock) {
             if (now.equals(services.put(service, now))) {
                 return;
@@ -337,7 +340,11 @@ final class RoutingMesh {
                 }
             }
             deleteStaleConnections(all.reached(), drained);
-            UdpFlows.deleteUntranslated(host, without(all.udpPorts(), before.udpPorts()));
+            UdpFlows.deleteUntranslated(
+                    host,
+                    without(all.udpPorts(), before.udpPorts()).stream()
+                            .map(HostPort::number)
+                            .collect(Collectors.toSet()));
         } finally {
             kernel.unlock();
         }
@@ -349,9 +356,12 @@ final class RoutingMesh {
         return rest;
     }
 
-    /** The kernel sends no notification when a port is freed, so conflicts are polled while there are any. */
+    /**
+     * The kernel sends no notification when a port is freed, so conflicts are polled, and with them the addresses of
+     * bound ports.
+     */
     private void retryPortsLater() {
-        if (ports.hasConflicts() && !retriesPorts) {
+        if (ports.needsPolling() && !retriesPorts) {
             retriesPorts = true;
             CompletableFuture.delayedExecutor(BIND_RETRY_SECONDS, TimeUnit.SECONDS, executor)
                     .execute(this::retryPorts);
@@ -362,7 +372,7 @@ final class RoutingMesh {
         kernel.lock();
         try {
             retriesPorts = false;
-            if (ports.isConflictResolved()) {
+            if (ports.isOutdated()) {
                 scheduleUpdate();
             } else {
                 retryPortsLater();
@@ -386,7 +396,7 @@ final class RoutingMesh {
             Set<VxlanLinks.Peer> peers,
             Set<InetAddress> reached,
             Set<InetAddress> enabled,
-            Set<Integer> udpPorts) {
+            Set<HostPort> udpPorts) {
         DesiredState() {
             this(
                     new ArrayList<>(),
@@ -406,8 +416,12 @@ final class RoutingMesh {
             all = List.copyOf(services.values());
             hosts = peers;
         }
-        Map<Port, String> names = new HashMap<>();
-        all.forEach(service -> service.ports().forEach(port -> names.put(port, service.name())));
+        Map<HostPort, String> names = new HashMap<>();
+        for (PublishedService service : all) {
+            service.tasks().keySet().stream()
+                    .flatMap(List::stream)
+                    .forEach(port -> names.put(HostPort.of(port), service.name()));
+        }
         ports.reserve(names);
         retryPortsLater();
         DesiredState wanted = new DesiredState();
@@ -421,11 +435,15 @@ final class RoutingMesh {
             wanted.peers().add(new VxlanLinks.Peer(hostAddress(peer), macAddress(peer), peer));
             wanted.routes().add(new HostVxlanLink.MarkedRoute(mark(peer), LINK, hostAddress(peer)));
         }
+        Map<HostPort, List<String>> targetsByPort = new HashMap<>();
         for (PublishedService service : all) {
-            for (Port port : service.ports()) {
-                publish(port, service.tasks(), state.stock != null, wanted);
-            }
-            for (Task task : service.tasks()) {
+            service.tasks()
+                    .forEach((group, tasks) -> TunnelPorts.of(group)
+                            .forEach((port, tunnelPort) -> targetsByPort
+                                    .computeIfAbsent(HostPort.of(port), _ -> new ArrayList<>())
+                                    .addAll(route(port, tunnelPort, tasks, state.stock != null, wanted))));
+            for (Task task :
+                    service.tasks().values().stream().flatMap(List::stream).toList()) {
                 if (task.location() instanceof Location.SkepNode(InetAddress end)) {
                     InetAddress behind = meshAddress(task.address());
                     wanted.peers().add(new VxlanLinks.Peer(behind, macAddress(end), end));
@@ -437,6 +455,8 @@ final class RoutingMesh {
                 }
             }
         }
+        targetsByPort.forEach((port, enabled) ->
+                ports.translatedAddress(port).ifPresent(address -> publish(port, address, enabled, wanted)));
         return wanted;
     }
 
@@ -524,7 +544,9 @@ final class RoutingMesh {
         update();
     }
 
-    private void publish(Port port, List<Task> tasks, boolean hasGateway, DesiredState wanted) {
+    /** Makes the tasks behind a port reachable, and returns the DNAT targets that get new connections. */
+    private static List<String> route(
+            Port port, int tunnelPort, List<Task> tasks, boolean hasGateway, DesiredState wanted) {
         NftablesTable.Content rules = wanted.rules();
         List<String> targets = new ArrayList<>();
         for (Task task : tasks) {
@@ -537,15 +559,15 @@ final class RoutingMesh {
                     number = port.target();
                     rules.element(
                             "here",
-                            Subnet.text(behind) + " . " + port.protocol() + " . " + port.published(),
+                            Subnet.text(behind) + " . " + port.protocol() + " . " + tunnelPort,
                             Subnet.text(address) + " . " + number);
                 }
                 case Location.SkepNode peer -> {
                     address = behind;
-                    number = port.published();
+                    number = tunnelPort;
                 }
                 case Location.DockerNode stock -> {
-                    if (!hasGateway) {
+                    if (!hasGateway || port.address() != null) {
                         continue;
                     }
                     address = IngressGateway.meshAddress(task.address());
@@ -555,26 +577,40 @@ final class RoutingMesh {
             wanted.reached().add(address);
             if (task.enabled()) {
                 wanted.enabled().add(address);
-                targets.add(targets.size() + " : " + Subnet.text(address) + " . " + number);
+                targets.add(Subnet.text(address) + " . " + number);
             }
         }
-        if (!ports.holds(port)) {
+        return targets;
+    }
+
+    /** @param address at which the port is translated; 0.0.0.0 for all */
+    private static void publish(HostPort port, InetAddress address, List<String> targets, DesiredState wanted) {
+        NftablesTable.Content rules = wanted.rules();
+        boolean everywhere = address.isAnyLocalAddress();
+        String key = (everywhere ? "" : Subnet.text(address) + " . ") + port.protocol() + " . " + port.number();
+        if (targets.isEmpty()) {
+            rules.element(everywhere ? "closed" : "closed-bound", key, "");
             return;
         }
-        String key = port.protocol() + " . " + port.published();
-        if (targets.isEmpty()) {
-            rules.element("closed", key, "");
-        } else {
-            String chain = port.protocol() + "-" + port.published();
-            rules.chains()
-                    .put(
-                            chain,
-                            "meta l4proto " + port.protocol() + " dnat ip addr . port to numgen inc mod "
-                                    + targets.size() + " map { " + String.join(", ", targets) + " }");
+        String chain = port.protocol() + "-" + port.number() + (everywhere ? "" : "-" + Subnet.text(address));
+        String choices = IntStream.range(0, targets.size())
+                .mapToObj(index -> index + " : " + targets.get(index))
+                .collect(Collectors.joining(", "));
+        rules.chains()
+                .put(
+                        chain,
+                        "meta l4proto " + port.protocol() + " dnat ip addr . port to numgen inc mod " + targets.size()
+                                + " map { " + choices + " }");
+        if (everywhere) {
             rules.element("ports", key, "goto " + chain);
-            if (port.protocol().equals("udp")) {
-                wanted.udpPorts().add(port.published());
-            }
+        } else if (address.isLoopbackAddress()) {
+            rules.element("loopback", key, "goto " + chain);
+        } else {
+            rules.element("bound", key, "goto " + chain);
+            rules.element("own", Subnet.text(address), "");
+        }
+        if (port.protocol().equals("udp")) {
+            wanted.udpPorts().add(port);
         }
     }
 

@@ -30,12 +30,23 @@ public interface ServiceNetwork extends AutoCloseable {
     record Backend(InetAddress address, boolean enabled) {}
 
     /**
-     * An ingress port, which every node publishes.
+     * A port of the routing mesh.
      *
      * @param protocol tcp, udp or sctp
      * @param target port of the tasks
+     * @param address the only host address that it is bound to; null for an ingress port, which every node publishes on
+     *     all addresses
      */
-    record Port(String protocol, int published, int target) {}
+    record Port(
+            String protocol,
+            int published,
+            int target,
+            @Nullable InetAddress address) {
+        /** An ingress port. */
+        public Port(String protocol, int published, int target) {
+            this(protocol, published, target, null);
+        }
+    }
 
     /**
      * A container on this node.
@@ -124,8 +135,12 @@ public interface ServiceNetwork extends AutoCloseable {
      */
     record Task(InetAddress address, boolean enabled, Location location) {}
 
-    /** Sets a service's ports and its tasks on all nodes. Without an enabled task, the ports refuse connections. */
-    void publish(String service, String name, List<Port> ports, Collection<Task> tasks);
+    /**
+     * Sets a service's ports and its tasks on all nodes. Without an enabled task, a port refuses connections.
+     *
+     * @param tasks by their ports, which differ during an update that changes them
+     */
+    void publish(String service, String name, Map<List<Port>, List<Task>> tasks);
 
     /** Frees the ports of a service. */
     void unpublish(String service);

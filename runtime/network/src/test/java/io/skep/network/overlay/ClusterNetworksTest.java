@@ -131,6 +131,26 @@ final class ClusterNetworksTest {
     }
 
     @Test
+    void anMtuTooSmallForIpv6IsNamedWithOneThatWorks() throws IOException {
+        List<Subnet> gateways = List.of(Subnet.parse("10.0.1.1/24"), Subnet.parse("fd00:1::1/64"));
+        OverlayNetwork dual = new OverlayNetwork(
+                WEB.id(), "dual", List.of(new OverlayNetwork.Segment(4097, gateways)), 0, false, false, false);
+        OverlayEndpoint endpoint = endpoint("x", "10.0.1.2/24", "fd00:1::2/64");
+        NetworkNamespace x = container("x");
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+
+        run(hostOne, "ip", "link", "set", "u0", "mtu", "1280");
+        assertThatThrownBy(() -> one.join(dual, endpoint, x))
+                .hasMessage("network dual cannot use IPv6, which needs an MTU of 1280: the MTU of the interface with"
+                        + " the address 192.0.2.1 is 1280, and encapsulation leaves 1230; raise it to 1330, or create"
+                        + " the network without --ipv6");
+
+        run(hostOne, "ip", "link", "set", "u0", "mtu", "1330");
+        one.join(dual, endpoint, x);
+        assertThat(run(x, "ip", "address", "show", "eth0")).contains("mtu 1280", "fd00:1::2/64");
+    }
+
+    @Test
     void containersOfAllNodesReachEachOtherByNameUntilTheyLeave() throws IOException {
         assertThatThrownBy(() -> one.join(WEB, endpoint("x", "10.0.1.2/24"), container("early")))
                 .hasMessageContaining("not part of");
@@ -185,6 +205,59 @@ final class ClusterNetworksTest {
         assertThat(nothingNewComes).isNotDone();
         servicesOfOne.finish();
         assertThat(nothingNewComes).isDone();
+    }
+
+    @Test
+    void boundPortsReachOtherNodesButAreNoIngressPorts() throws IOException {
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+        other.join(INGRESS, endpoint("p", "10.0.0.4/24"), container("p"));
+        Port open = new Port("tcp", 8080, 80);
+        Port bound = new Port("udp", 53, 5353, Subnet.address("::1"));
+        EndpointAnnouncement announcement = task("p", Subnet.address("172.18.0.2"), open, bound);
+        other.announce(INGRESS.id(), "p", announcement);
+
+        assertThat(servicesOfOne.ports.get("s1")).containsExactly(List.of(open, bound));
+        assertThat(announcement.record(List.of(Subnet.address("10.0.0.4"))).getIngressPortsList())
+                .singleElement()
+                .satisfies(port -> assertThat(port.getPublishedPort()).isEqualTo(8080));
+    }
+
+    @Test
+    void aliasesChangeWhileATaskServesAndOutliveItsDaemon() throws IOException {
+        InetAddress hostOfOther = Subnet.address("192.0.2.2");
+        InetAddress y = Subnet.address("10.0.1.3");
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
+        other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
+        other.setAliases(WEB.id(), "y", Set.of("API.internal"));
+        assertThat(other.isServing(WEB.id(), "y")).isFalse();
+        assertThat(one.addresses(WEB.id(), "api.internal")).isEmpty();
+
+        other.announce(WEB.id(), "y", task("y", null));
+        assertThat(other.isServing(WEB.id(), "y")).isTrue();
+        for (ClusterNetworks each : List.of(one, other)) {
+            assertThat(each.addresses(WEB.id(), "api.internal")).containsExactly(VIRTUAL);
+            assertThat(each.addresses(WEB.id(), "tasks.api.internal")).containsExactly(y);
+        }
+        other.setAliases(WEB.id(), "y", Set.of("api"));
+        assertThat(one.addresses(WEB.id(), "api.internal")).isEmpty();
+        assertThat(one.name(WEB.id(), y)).contains("shop.y");
+
+        one.setAliases(WEB.id(), "x", Set.of("cache"));
+        one.announce(
+                WEB.id(), "x", new EndpointAnnouncement("c.1", Set.of(), "c", "s2", Set.of(), null, List.of(), null));
+        assertThat(other.addresses(WEB.id(), "cache")).containsExactly(Subnet.address("10.0.1.2"));
+        one.withdraw(WEB.id(), "x");
+        assertThat(one.isServing(WEB.id(), "x")).isFalse();
+        assertThat(other.addresses(WEB.id(), "cache")).isEmpty();
+
+        until(() -> asked.getOrDefault(hostOfOther, 0) > 1);
+        hub.kill(hostOfOther);
+        assertThat(one.addresses(WEB.id(), "api")).containsExactly(VIRTUAL);
+        dead.add(hostOfOther);
+        until(() -> one.addresses(WEB.id(), "api").isEmpty());
     }
 
     private static void until(BooleanSupplier condition) {

@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A fake service load balancer that records its desired state. */
 final class RecordingServiceNetwork implements ServiceNetwork {
     final Map<InetAddress, Set<Backend>> backends = new ConcurrentHashMap<>();
     final Map<String, Set<Task>> published = new ConcurrentHashMap<>();
+    final Map<String, Set<List<Port>>> ports = new ConcurrentHashMap<>();
     final Set<String> attached = ConcurrentHashMap.newKeySet();
     final Set<InetAddress> silent = ConcurrentHashMap.newKeySet();
     volatile Set<InetAddress> peers = Set.of();
@@ -62,8 +64,9 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     }
 
     @Override
-    public void publish(String service, String name, List<Port> ports, Collection<Task> tasks) {
-        published.put(service, new HashSet<>(tasks));
+    public void publish(String service, String name, Map<List<Port>, List<Task>> tasks) {
+        published.put(service, tasks.values().stream().flatMap(List::stream).collect(Collectors.toSet()));
+        ports.put(service, tasks.keySet());
     }
 
     @Override

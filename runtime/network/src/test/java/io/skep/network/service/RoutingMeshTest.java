@@ -31,8 +31,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -141,8 +143,8 @@ final class RoutingMeshTest {
 
     @Test
     void remoteTaskSeesClientAddress() throws IOException {
-        a.publish("s1", "web", PORTS, List.of(at(2, true)));
-        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
         for (String host : List.of("10.0.0.1", "10.0.0.2")) {
             assertThat(machines.request("client", host, 8080)).isEqualTo("task-b 10.0.0.100");
             udp("client", host, "task-b 10.0.0.100");
@@ -176,9 +178,9 @@ final class RoutingMeshTest {
         InetAddress nodeC = InetAddress.ofLiteral("10.0.0.3");
         b.peers(peers(nodeA, nodeC));
         c.peers(peers(nodeA, InetAddress.ofLiteral("10.0.0.2")));
-        a.publish("s1", "web", PORTS, List.of(at(2, true)));
-        b.publish("s1", "web", PORTS, List.of(here(2, true)));
-        c.publish("s1", "web", PORTS, List.of(at(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
+        c.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
         try (Socket one = clientAtOnePort();
                 Socket other = clientAtOnePort()) {
             one.connect(new InetSocketAddress(nodeA, 8080), 5_000);
@@ -193,7 +195,7 @@ final class RoutingMeshTest {
 
     @Test
     void earlyConnectionSucceedsOnceTaskIsRoutable() throws Exception {
-        a.publish("s1", "web", PORTS, List.of(at(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
         try (Socket socket = clientAtOnePort()) {
             FutureTask<String> answer = new FutureTask<>(() -> {
                 socket.connect(new InetSocketAddress(InetAddress.ofLiteral("10.0.0.1"), 8080), 5_000);
@@ -203,7 +205,7 @@ final class RoutingMeshTest {
             while (!machines.run("a", "cat /proc/net/nf_conntrack").contains("SYN_SENT")) {
                 assertThat(answer.isDone()).isFalse();
             }
-            b.publish("s1", "web", PORTS, List.of(here(2, true)));
+            b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
             assertThat(answer.get()).isEqualTo("task-b 10.0.0.100");
         }
     }
@@ -213,8 +215,8 @@ final class RoutingMeshTest {
         machines.run("a", "ip address add fd00::1/64 dev eth0 nodad");
         machines.run("a", "ip address add fd00::2/64 dev eth0 nodad");
         machines.run("client", "ip address add fd00::100/64 dev eth0 nodad");
-        a.publish("s1", "web", PORTS, List.of(at(2, true)));
-        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
         assertThat(machines.request("client", "fd00::1", 8080)).isEqualTo("task-b 10.0.0.1");
         assertThat(machines.request("a", "::1", 8080)).isEqualTo("task-b 10.0.0.1");
         // A client that says nothing and tells so at once.
@@ -227,9 +229,140 @@ final class RoutingMeshTest {
         udp("a", "::1", "task-b 10.0.0.1");
     }
 
+    private static Port bound(String protocol, String address, int target) {
+        return new Port(protocol, 8080, target, InetAddress.ofLiteral(address));
+    }
+
+    /** Publishes the ports of the task on host b. */
+    private void publishFromB(Port... ports) {
+        a.publish("s1", "web", Map.of(List.of(ports), List.of(at(2, true))));
+        b.publish("s1", "web", Map.of(List.of(ports), List.of(here(2, true))));
+    }
+
+    private void assertRefused(String from, String address) {
+        assertThatThrownBy(() -> machines.request(from, address, 8080)).isInstanceOf(ConnectException.class);
+    }
+
+    /** Lets the client send to 127.0.0.1 through a host, as any machine on a LAN can. */
+    private void routeLoopbackOfClient(String gateway) throws IOException {
+        machines.run("client", "sysctl -w net.ipv4.conf.eth0.route_localnet=1");
+        machines.run("client", "ip address delete 127.0.0.1/8 dev lo");
+        machines.run("client", "ip route replace 127.0.0.1/32 via " + gateway);
+    }
+
+    @Test
+    void aLoopbackPortIsOnEachHostAndNowhereElse() throws IOException {
+        publishFromB(bound("tcp", "127.0.0.1", 80), bound("udp", "127.0.0.1", 80));
+        for (String host : List.of("a", "b")) {
+            assertThat(machines.request(host, "127.0.0.1", 8080)).startsWith("task-b ");
+            assertRefused(host, "127.0.0.2");
+            assertRefused(host, "::1");
+            assertRefused("task-" + host, "172.18.0.1");
+        }
+        udp("a", "127.0.0.1", "task-b 10.0.0.1");
+        udp("b", "127.0.0.1", "task-b 172.18.0.1");
+        assertRefused("client", "10.0.0.1");
+        assertRefused("client", "10.0.0.2");
+        routeLoopbackOfClient("10.0.0.2");
+        assertThat(machines.isDropped("client", "127.0.0.1", 8080)).isTrue();
+        assertThat(machines.run("b", "cat /proc/net/nf_conntrack")).doesNotContain("src=10.0.0.100 dst=127.0.0.1");
+        machines.run("a", "nft flush ruleset");
+        assertThat(repair()).isNotEmpty();
+        assertThat(differences()).isEmpty();
+        assertThat(machines.request("a", "127.0.0.1", 8080)).startsWith("task-b ");
+    }
+
+    @Test
+    void aContainersLoopbackPortIsClosedToTheLan() throws IOException {
+        Firewall.PortMapping port = new Firewall.PortMapping(
+                "tcp", InetAddress.ofLiteral("127.0.0.1"), 9090, InetAddress.ofLiteral("172.18.0.3"), 80);
+        Firewall.Bridge bridge = new Firewall.Bridge("gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true);
+        new Firewall(machines.get("a"), "engine", () -> new Firewall.Rules(List.of(bridge), List.of(port), List.of()))
+                .apply();
+        assertThat(machines.request("a", "127.0.0.1", 9090)).startsWith("task-a ");
+        routeLoopbackOfClient("10.0.0.1");
+        assertThat(machines.isDropped("client", "127.0.0.1", 9090)).isTrue();
+        assertThat(machines.run("a", "cat /proc/net/nf_conntrack")).doesNotContain("src=10.0.0.100 dst=127.0.0.1");
+    }
+
+    @Test
+    void onePortNumberLeadsElsewhereOnEachAddress() throws IOException {
+        machines.run("a", "ip address add fd00::1/64 dev eth0 nodad");
+        machines.run("a", "ip address add fd00::2/64 dev eth0 nodad");
+        machines.run("client", "ip address add fd00::100/64 dev eth0 nodad");
+        // Nothing listens on port 81.
+        publishFromB(
+                bound("tcp", "10.0.0.1", 80),
+                bound("udp", "10.0.0.1", 80),
+                bound("tcp", "127.0.0.2", 81),
+                bound("tcp", "fd00::1", 80),
+                bound("udp", "fd00::1", 80));
+        a.publish(
+                "s2",
+                "other",
+                Map.of(List.of(bound("tcp", "::1", 80), bound("udp", "::1", 80)), List.of(here(1, true))));
+        assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-b 10.0.0.100");
+        udp("client", "10.0.0.1", "task-b 10.0.0.100");
+        assertThat(machines.request("client", "fd00::1", 8080)).startsWith("task-b ");
+        udp("client", "fd00::1", "task-b 10.0.0.1");
+        assertThat(machines.request("a", "::1", 8080)).startsWith("task-a ");
+        udp("a", "::1", "task-a 172.18.0.1");
+        assertRefused("a", "127.0.0.1");
+        assertRefused("a", "127.0.0.2");
+        assertRefused("client", "10.0.0.2");
+        assertRefused("client", "fd00::2");
+        // Host b has none of the LAN addresses, and its own port stays free.
+        assertThat(conditions.all()).isEmpty();
+        machines.get("b")
+                .run(() -> new ServerSocket(8080, 1, InetAddress.ofLiteral("10.0.0.2")))
+                .close();
+        assertThat(differences()).isEmpty();
+    }
+
+    @Test
+    void anAddressThatAllHostsHaveServesEachHostAndItsContainers() throws IOException {
+        publishFromB(bound("tcp", "172.18.0.1", 80));
+        for (String client : List.of("a", "b", "task-a")) {
+            assertThat(machines.request(client, "172.18.0.1", 8080)).startsWith("task-b ");
+        }
+    }
+
+    @Test
+    void aBoundPortFollowsItsAddressAndReportsAConflict() throws Exception {
+        BlockingQueue<List<NodeCondition>> raised = new LinkedBlockingQueue<>();
+        var _ = conditions.listen((now, _) -> raised.add(now));
+        try (ServerSocket _ = machines.get("a").run(() -> new ServerSocket(8080))) {
+            publishFromB(bound("tcp", "10.0.0.9", 80));
+            assertThat(conditions.all()).isEmpty();
+            machines.run("a", "ip address add 10.0.0.9/24 dev eth0");
+            assertThat(raised.take().getFirst().message())
+                    .startsWith("port 10.0.0.9:8080/tcp of service web is not published on this node: ");
+        }
+        assertThat(raised.take()).isEmpty();
+        // Waits for the update that cleared the condition.
+        assertThat(differences()).isEmpty();
+        assertThat(machines.request("client", "10.0.0.9", 8080)).isEqualTo("task-b 10.0.0.100");
+    }
+
+    @Test
+    void duringAnUpdateEachTaskGetsOnlyItsOwnPorts() throws IOException {
+        List<Port> closed = List.of(bound("tcp", "127.0.0.1", 80));
+        b.publish("s1", "web", Map.of(closed, List.of(here(2, true))));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true)), closed, List.of(at(2, true))));
+        for (int i = 0; i < 2; i++) {
+            assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a ");
+        }
+        // A node of an earlier release applies the ports of one task to all.
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
+        assertThat(machines.isDropped("client", "10.0.0.1", 8080)).isTrue();
+        a.publish("s1", "web", Map.of(closed, List.of(at(2, true))));
+        assertThat(machines.request("a", "127.0.0.1", 8080)).startsWith("task-b ");
+        assertThat(conditions.all()).isEmpty();
+    }
+
     @Test
     void localTaskSeesClientAddress() throws IOException {
-        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
         assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
         udp("client", "10.0.0.1", "task-a 10.0.0.100");
         assertThat(machines.request("a", "10.0.0.1", 8080)).startsWith("task-a ");
@@ -240,16 +373,16 @@ final class RoutingMeshTest {
     @Test
     void balancesRoundRobinAndDrainsWithoutLoss() throws IOException {
         List<Task> both = List.of(here(1, true), at(2, true));
-        a.publish("s1", "web", PORTS, both);
-        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, both));
+        b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
         assertThat(List.of(machines.request("client", "10.0.0.1", 8080), machines.request("client", "10.0.0.1", 8080)))
                 .containsExactlyInAnyOrder("task-a 10.0.0.100", "task-b 10.0.0.100");
-        a.publish("s1", "web", PORTS, List.of(here(1, false), at(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, false), at(2, true))));
         try (Connection connection = machines.connect("client", "10.0.0.1", 8080);
                 DatagramSocket socket = machines.datagrams("client")) {
             assertThat(connection.first).startsWith("task-b");
             assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-b");
-            a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, false)));
+            a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true), at(2, false))));
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             assertThat(connection.exchange("still there")).isEqualTo("still there");
@@ -257,12 +390,12 @@ final class RoutingMeshTest {
             a.close();
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             a = mesh("a");
-            a.publish("s1", "web", PORTS, List.of(at(2, true)));
+            a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
             join(a, 1);
             assertThat(connection.exchange("again")).isEqualTo("again");
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-b");
             // The task is gone: who has a connection to it learns that, and packets go to another one.
-            a.publish("s1", "web", PORTS, List.of(here(1, true)));
+            a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
             assertThatThrownBy(() -> connection.exchange("gone")).isInstanceOf(IOException.class);
             assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-a");
         }
@@ -270,7 +403,7 @@ final class RoutingMeshTest {
 
     @Test
     void serviceWithoutTasksRefusesConnectionsAndRemovalFreesPort() throws IOException {
-        a.publish("s1", "web", PORTS, List.of(at(2, false)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, false))));
         assertThatThrownBy(() -> machines.request("client", "10.0.0.1", 8080)).isInstanceOf(ConnectException.class);
         assertThatThrownBy(() -> machines.get("a").run(() -> new ServerSocket(8080)))
                 .hasMessageContaining("in use");
@@ -281,7 +414,10 @@ final class RoutingMeshTest {
     @Test
     void doesNotTakePortOfAnotherProcess() throws IOException {
         machines.serve("a", 8080);
-        a.publish("s1", "web", List.of(new Port("tcp", 8080, 80), new Port("tcp", 8081, 80)), List.of(here(1, true)));
+        a.publish(
+                "s1",
+                "web",
+                Map.of(List.of(new Port("tcp", 8080, 80), new Port("tcp", 8081, 80)), List.of(here(1, true))));
         assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("a ");
         assertThat(machines.request("client", "10.0.0.1", 8081)).startsWith("task-a ");
     }
@@ -290,8 +426,8 @@ final class RoutingMeshTest {
     void aPortConflictIsReportedAffectsOneNodeAndEndsWithTheOtherProcess() throws Exception {
         CountDownLatch resolved = new CountDownLatch(1);
         try (ServerSocket _ = machines.get("a").run(() -> new ServerSocket(8080))) {
-            a.publish("s1", "web", PORTS, List.of(here(1, true)));
-            b.publish("s1", "web", PORTS, List.of(at(1, true)));
+            a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+            b.publish("s1", "web", Map.of(PORTS, List.of(at(1, true))));
             assertThat(machines.request("client", "10.0.0.2", 8080)).isEqualTo("task-a 10.0.0.100");
             assertThat(conditions.all()).singleElement().satisfies(active -> {
                 assertThat(active.condition().type()).isEqualTo(NodeCondition.Type.PORT_CONFLICT);
@@ -314,7 +450,7 @@ final class RoutingMeshTest {
         machines.run("other", "ip route add default via 172.18.0.1");
         machines.run("a", "bridge link set dev eth1-other isolated on");
         machines.run("a", "bridge link set dev eth1-task-a isolated on");
-        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
         InetAddress task = InetAddress.ofLiteral("172.18.0.3");
         // A port in host mode.
         new Firewall(
@@ -349,8 +485,8 @@ final class RoutingMeshTest {
         machines.run("a", "ip address add 192.168.9.1/24 dev eth0");
         machines.run("b", "ip address add 192.168.9.2/24 dev eth0");
         b.peers(Map.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("192.168.9.1")));
-        a.publish("s1", "web", PORTS, List.of(here(1, true)));
-        b.publish("s1", "web", PORTS, List.of(at(1, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(at(1, true))));
         for (String address : List.of("10.0.0.2", "192.168.9.2")) {
             assertThat(machines.request("a", address, 8080)).startsWith("task-a ");
             udp("a", address, "task-a 250.0.0.202");
@@ -359,28 +495,28 @@ final class RoutingMeshTest {
 
     @Test
     void aUdpFlowThatBeganBetweenTwoTasksReachesTheNewOne() throws IOException {
-        b.publish("s1", "web", PORTS, List.of(here(2, true)));
-        a.publish("s1", "web", PORTS, List.of(here(1, true)));
+        b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
         try (DatagramSocket socket = machines.datagrams("client")) {
             assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-a");
             a.unpublish("s1");
             TestNamespaces.send(socket, "10.0.0.1", 8080);
-            a.publish("s1", "web", PORTS, List.of(at(2, true)));
+            a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
             assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-b");
         }
     }
 
     @Test
     void aLostSynIsNotRetransmittedToATaskThatStops() throws Exception {
-        a.publish("s1", "web", PORTS, List.of(at(2, true)));
-        b.publish("s1", "web", PORTS, List.of(here(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
         machines.nft("task-b", "table ip loss { chain in { type filter hook input priority 0; drop; }; }");
         FutureTask<String> answer = new FutureTask<>(() -> machines.request("client", "10.0.0.1", 8080));
         Thread.ofPlatform().start(answer);
         while (!machines.run("a", "cat /proc/net/nf_conntrack").contains("SYN_SENT")) {
             assertThat(answer.isDone()).isFalse();
         }
-        a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, false)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true), at(2, false))));
         // The task has no connection to wait for: its process exits while its address is still there.
         machines.nft("task-b", "insert rule ip loss in meta l4proto tcp reject with tcp reset");
         assertThat(answer.get()).startsWith("task-a ");
@@ -412,8 +548,8 @@ final class RoutingMeshTest {
     @Test
     void repairsExternalDamage() throws IOException {
         addBalancer();
-        a.publish("s1", "web", PORTS, List.of(here(1, true)));
-        b.publish("s1", "web", PORTS, List.of(at(1, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(at(1, true))));
         assertThat(repair()).isEmpty();
         for (String damage : List.of(
                 "nft flush ruleset",
@@ -462,8 +598,7 @@ final class RoutingMeshTest {
         a.publish(
                 "s1",
                 "web",
-                PORTS,
-                List.of(new Task(InetAddress.ofLiteral("10.0.0.150"), true, new Location.DockerNode())));
+                Map.of(PORTS, List.of(new Task(InetAddress.ofLiteral("10.0.0.150"), true, new Location.DockerNode()))));
         for (String from : List.of("client", "a", "task-a")) {
             assertThat(machines.request(from, "10.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
             udp(from, "10.0.0.1", "stock 10.0.0.201");
@@ -479,7 +614,7 @@ final class RoutingMeshTest {
 
     @Test
     void reportsExternalDamage() throws IOException {
-        a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true), at(2, true))));
         assertThat(differences()).isEmpty();
         machines.run("a", "nft flush chain ip skep_mesh forward");
         machines.run("a", "ip rule delete pref 5170");
@@ -507,7 +642,7 @@ final class RoutingMeshTest {
     @Test
     void leavingRemovesAllKernelState() throws IOException {
         Set<String> joined = state();
-        a.publish("s1", "web", PORTS, List.of(here(1, true), at(2, true)));
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true), at(2, true))));
         assertThat(state()).contains("250.0.0.102 dev skep-mesh lladdr 02:5b:0a:00:00:02 PERMANENT");
         a.unpublish("s1");
         assertThat(state()).containsExactlyElementsOf(joined);

@@ -42,7 +42,7 @@ final class AccessCheck {
     private final ApiCaller caller;
     private final String type;
     private final String verb;
-    private final String name;
+    private final List<String> names;
 
     /** @param words such as {@code service rm shop_web} */
     AccessCheck(ClusterState whole, ApiCaller caller, List<String> words) {
@@ -54,12 +54,13 @@ final class AccessCheck {
             parts.add("");
         }
         // "docker exec NAME" is short for "docker container exec NAME".
-        if (parts.size() == 2
+        if (parts.size() >= 2
+                && !parts.getFirst().equals("config")
                 && Stream.of(READ_VERBS, EXEC_VERBS, LIFECYCLE_VERBS)
                         .anyMatch(verbs -> verbs.contains(parts.getFirst()))) {
             parts.addFirst("container");
         }
-        if (parts.size() != 3) {
+        if (parts.size() < 3) {
             throw new ApiException(
                     400,
                     "invalid access check: expected a docker command and its object, such as: service rm shop_web");
@@ -68,7 +69,38 @@ final class AccessCheck {
         this.caller = caller;
         this.type = parts.get(0);
         this.verb = ALIASES.getOrDefault(parts.get(1), parts.get(1));
-        this.name = parts.get(2);
+        this.names = names(verb, parts.subList(2, parts.size()));
+    }
+
+    /** Returns the objects among a command's arguments. */
+    private static List<String> names(String verb, List<String> arguments) {
+        // The command to run follows the container.
+        List<String> objects = verb.equals("exec") ? arguments.subList(0, 1) : arguments;
+        for (String object : objects) {
+            if (object.startsWith("-")) {
+                throw new ApiException(400, "invalid access check: options are not checked; leave out " + object);
+            }
+        }
+        return switch (verb) {
+            case "scale" -> objects.stream().map(AccessCheck::scaledService).toList();
+            // The other arguments are a file, a command or those of ps.
+            case "create", "top" -> List.of(objects.getFirst());
+            case "cp" ->
+                List.of(objects.stream()
+                        .filter(path -> path.indexOf(':') > 0)
+                        .map(path -> path.substring(0, path.indexOf(':')))
+                        .findFirst()
+                        .orElse(objects.getFirst()));
+            default -> List.copyOf(objects);
+        };
+    }
+
+    private static String scaledService(String argument) {
+        String[] parts = argument.split("=", 2);
+        if (parts[0].isEmpty() || (parts.length == 2 && !parts[1].matches("[0-9]+"))) {
+            throw new ApiException(400, "invalid scale specifier \"" + argument + "\": expected SERVICE=REPLICAS");
+        }
+        return parts[0];
     }
 
     /**
@@ -101,6 +133,16 @@ final class AccessCheck {
         if (permissions.isAdministrator()) {
             return null;
         }
+        for (String name : names) {
+            String reason = denialReason(permissions, name);
+            if (reason != null) {
+                return reason;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String denialReason(CallerPermissions permissions, String name) {
         if (name.isEmpty()) {
             return LISTED.contains(type)
                     ? atLeast(permissions, permissions.highestRole(), Role.VIEWER)
@@ -115,7 +157,7 @@ final class AccessCheck {
                     permissions, permissions.roleFor(stack), READ_VERBS.contains(verb) ? Role.VIEWER : Role.OPERATOR);
         }
         try {
-            return denialReason(permissions, AuthorizedView.of(whole, permissions));
+            return denialReason(permissions, AuthorizedView.of(whole, permissions), name);
         } catch (ApiException e) {
             if (e.status() == 404) {
                 return type + " " + name + " does not exist or is not visible to " + permissions.callerName();
@@ -124,9 +166,9 @@ final class AccessCheck {
         }
     }
 
-    private @Nullable String denialReason(CallerPermissions permissions, ClusterState visible) {
+    private @Nullable String denialReason(CallerPermissions permissions, ClusterState visible, String name) {
         if (type.equals("task") || type.equals("container")) {
-            return ofTask(whole, permissions, visible);
+            return ofTask(whole, permissions, visible, name);
         }
         Kind<?> kind = switch (type) {
             case "service" -> Kind.SERVICE;
@@ -141,13 +183,13 @@ final class AccessCheck {
                                 + "\": expected service, stack, task, container, secret, config," + " network or node");
         };
         if (verb.equals("create")) {
-            return creation(permissions);
+            return creation(permissions, name);
         }
-        String id = idOf(visible, kind);
+        String id = idOf(visible, kind, name);
         return READ_VERBS.contains(verb) ? null : of(permissions, command(whole, id));
     }
 
-    private <T extends Message> String idOf(ClusterState visible, Kind<T> kind) {
+    private static <T extends Message> String idOf(ClusterState visible, Kind<T> kind, String name) {
         return kind.id(ObjectLookup.find(visible, kind, name));
     }
 
@@ -159,7 +201,8 @@ final class AccessCheck {
                         : "access denied: " + permissions.callerName() + " has read-only access to it";
     }
 
-    private @Nullable String ofTask(ClusterState state, CallerPermissions permissions, ClusterState visible) {
+    private @Nullable String ofTask(
+            ClusterState state, CallerPermissions permissions, ClusterState visible, String name) {
         TaskContainers.TaskContainer found = TaskContainers.find(visible, name);
         Task task = found == null ? null : state.tasks().get(found.task().getId());
         if (task == null) {
@@ -183,7 +226,7 @@ final class AccessCheck {
     }
 
     /** A name does not say where its stack's name ends, so each possible stack is tried, the shortest last. */
-    private @Nullable String creation(CallerPermissions permissions) {
+    private @Nullable String creation(CallerPermissions permissions, String name) {
         Annotations.Builder annotations = Annotations.newBuilder().setName(name);
         String refusal = of(permissions, create(annotations));
         for (int end = name.length(); refusal != null && end > 0; end = name.lastIndexOf('_', end - 1)) {

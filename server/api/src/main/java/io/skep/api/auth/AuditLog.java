@@ -52,6 +52,7 @@ public final class AuditLog {
     private static final Set<String> READ_ONLY_ROUTES = Set.of(
             "POST /skep/access/check",
             "POST /skep/stacks/check",
+            "POST /skep/files/missing",
             "POST /containers/{id}/wait",
             "POST /containers/{id}/resize",
             "POST /exec/{id}/resize",

@@ -13,6 +13,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
 import io.skep.api.remote.RemoteContainers;
 import io.skep.common.JsonTree;
+import io.skep.common.SpecJsonMask;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.ImagePolicy;
@@ -321,6 +322,7 @@ public final class AuthorizationFilter implements Router.Interceptor {
             shown.put("Env", List.of());
             container.put("Config", shown);
         }
+        container.computeIfPresent("HostConfig", SpecJsonMask::masked);
         return Reply.json(reply.status(), JsonOut.object(out -> out.fields(container)));
     }
 

@@ -128,6 +128,11 @@ final class AuthorizedCluster implements ClusterAccess {
     }
 
     @Override
+    public Instant now() {
+        return whole.now();
+    }
+
+    @Override
     public List<Member> members() {
         return whole.members();
     }

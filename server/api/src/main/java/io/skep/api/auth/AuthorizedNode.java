@@ -7,6 +7,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
+import io.skep.registry.files.ManagerFileTrees;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
 import java.io.IOException;
@@ -92,6 +93,11 @@ public final class AuthorizedNode implements SwarmNode {
     @Override
     public void unlock(String key) {
         node.unlock(key);
+    }
+
+    @Override
+    public ManagerFileTrees fileTrees() {
+        return node.fileTrees();
     }
 
     @Override

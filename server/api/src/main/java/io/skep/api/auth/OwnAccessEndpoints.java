@@ -52,7 +52,9 @@ public final class OwnAccessEndpoints {
 
     private @Nullable String denialReason(ClusterState state, String command) {
         AccessCheck check = new AccessCheck(
-                state, caller == null ? ApiCaller.getDefaultInstance() : caller, List.of(command.split(" ", 3)));
+                state,
+                caller == null ? ApiCaller.getDefaultInstance() : caller,
+                List.of(command.strip().split(" +", -1)));
         return caller == null ? null : check.denialReason(CallerPermissions.access(state));
     }
 }

@@ -38,7 +38,7 @@ final class RoutePermissions {
     private static final Map<String, Permission> TABLE = new LinkedHashMap<>();
 
     static {
-        put(Permission.NONE, "GET /_ping", "HEAD /_ping");
+        put(Permission.NONE, "GET /_ping", "HEAD /_ping", "GET /skep/features");
         put(
                 Permission.VIEW,
                 "GET /version",
@@ -80,6 +80,13 @@ final class RoutePermissions {
         put(
                 Permission.OPERATE,
                 "POST /skep/stacks/check",
+                // Their endpoints check the stack.
+                "POST /skep/files/missing",
+                "PUT /skep/files/parts/{digest}",
+                "PUT /skep/files/trees/{digest}",
+                "GET /skep/files/trees/{digest}",
+                "HEAD /skep/files/trees/{digest}",
+                "POST /skep/volumes/{name}/files/compare",
                 "POST /services/create",
                 "POST /services/{id}/update",
                 "DELETE /services/{id}",
@@ -149,9 +156,13 @@ final class RoutePermissions {
                 "GET /skep/backup",
                 "POST /skep/backup",
                 "POST /skep/backup/run",
+                "POST /skep/backup/cancel",
+                "POST /skep/backup/check",
                 "GET /skep/backup/snapshots",
                 "POST /skep/backup/fetch",
                 "POST /skep/registry/restore",
+                "POST /skep/files/restore",
+                "GET /skep/volumes/{name}/restore",
                 "POST /skep/volumes/{name}/restore",
                 "GET /skep/network/check",
                 "POST /skep/network/rotate-keys",
@@ -165,6 +176,9 @@ final class RoutePermissions {
                 "GET /skep/nodes/{id}/drain",
                 "DELETE /skep/volumes/{name}",
                 "POST /skep/volumes/{name}/adopt",
+                "POST /skep/volumes/{name}/import",
+                "POST /skep/volumes/{name}/import/commit",
+                "POST /skep/volumes/{name}/export",
                 "POST /skep/volumes/{name}/move",
                 "DELETE /skep/volumes/{name}/move",
                 "POST /skep/volumes/{name}/release",

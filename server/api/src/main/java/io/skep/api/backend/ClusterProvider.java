@@ -72,6 +72,11 @@ public final class ClusterProvider {
         return node.cluster();
     }
 
+    /** Returns the ID of this node. */
+    public String nodeId() {
+        return node.status().nodeId();
+    }
+
     /** Runs a command under a request id of its own. */
     public CommandResult execute(Consumer<Command.Builder> command) {
         Command.Builder builder =

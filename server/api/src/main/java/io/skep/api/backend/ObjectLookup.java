@@ -5,6 +5,7 @@ import io.skep.api.http.ApiException;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.ArrayList;
@@ -42,6 +43,15 @@ public final class ObjectLookup {
             throw new ApiException(400, kind + " " + input + " is ambiguous (" + named.size() + " matches found)");
         }
         return named.getFirst();
+    }
+
+    /** Finds a node, preferring the ready one: a host that has joined again is listed twice under its name. */
+    public static Node findReadyNode(ClusterState state, String input) {
+        List<Node> ready = list(
+                state,
+                Kind.NODE,
+                node -> nodeName(node).equals(input) && node.getStatus().getState() == NodeStatus.State.READY);
+        return ready.size() == 1 && state.nodes().get(input) == null ? ready.getFirst() : find(state, Kind.NODE, input);
     }
 
     /** Whether the input is the full id or the name of an object; that wins over any id prefix. */

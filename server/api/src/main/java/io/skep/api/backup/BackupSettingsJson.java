@@ -4,6 +4,7 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.backup.restic.ResticLocation;
+import io.skep.backup.run.BackupStatus;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
 import java.util.function.IntConsumer;
@@ -55,7 +56,7 @@ final class BackupSettingsJson {
     static void readPolicy(JsonIn in, BackupSettings.Builder settings) {
         read(in, "IntervalSeconds", 0, 31 * DAY_SECONDS, settings::setIntervalSeconds);
         read(in, "OffsetSeconds", 0, DAY_SECONDS - 1, settings::setOffsetSeconds);
-        // With all of them 0, restic would keep everything.
+        read(in, "CheckIntervalSeconds", 0, 366 * DAY_SECONDS, settings::setCheckIntervalSeconds);
         read(in, "KeepLast", 1, KEEP_MAX, settings::setKeepLast);
         read(in, "KeepDaily", 0, KEEP_MAX, settings::setKeepDaily);
         read(in, "KeepWeekly", 0, KEEP_MAX, settings::setKeepWeekly);
@@ -80,6 +81,7 @@ final class BackupSettingsJson {
         out.text("Location", settings.getRepository().getLocation());
         out.number("IntervalSeconds", settings.getIntervalSeconds());
         out.number("OffsetSeconds", settings.getOffsetSeconds());
+        out.number("CheckIntervalSeconds", BackupStatus.checkIntervalSeconds(settings));
         out.number("KeepLast", settings.getKeepLast());
         out.number("KeepDaily", settings.getKeepDaily());
         out.number("KeepWeekly", settings.getKeepWeekly());

@@ -2,6 +2,7 @@ package io.skep.api.backup;
 
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.state.StateBackup;
+import io.skep.control.model.StackFileTree;
 import io.skep.engine.Engine;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;
@@ -19,7 +20,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Gives backups access to this node's manager and to its copy of the cluster registry. */
+/** Gives backups access to this node's manager and to its copies of the cluster registry and the file trees. */
 public final class ManagerBackupCluster implements BackupCluster {
     private final SwarmNode node;
     private final ClusterAccess cluster;
@@ -82,6 +83,16 @@ public final class ManagerBackupCluster implements BackupCluster {
     @Override
     public List<String> importRegistry(ClusterState state, Path directory) throws IOException, InterruptedException {
         return RegistryLayout.read(registry(), state, directory);
+    }
+
+    @Override
+    public List<StackFileTree> exportFileTrees(ClusterState state, Path directory) throws IOException {
+        return node.fileTrees().export(StackFileTree.of(state), directory);
+    }
+
+    @Override
+    public List<StackFileTree> importFileTrees(ClusterState state, Path directory) throws IOException {
+        return node.fileTrees().restore(StackFileTree.of(state), directory);
     }
 
     private RegistryStore registry() throws IOException {

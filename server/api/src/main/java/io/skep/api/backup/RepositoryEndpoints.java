@@ -9,20 +9,26 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.json.HintJson;
+import io.skep.api.volume.VolumeSurveyor;
+import io.skep.backup.mount.MountCoverage;
+import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupCluster;
+import io.skep.backup.run.BackupRun;
 import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.BackupStatus;
+import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.common.Times;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Lookups;
-import io.skep.control.volume.BackupLabels;
+import io.skep.control.model.StackFileTree;
+import io.skep.control.volume.RestoreTarget;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
-import io.skep.store.Kind;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.ClusterBackups;
@@ -39,6 +45,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Backs up to the restic repository and restores from it. A Skep extension, for administrators. */
@@ -59,9 +66,13 @@ public final class RepositoryEndpoints {
         add(router, "GET", "/skep/backup", _ -> status(cluster().read()));
         add(router, "POST", "/skep/backup", this::configure);
         add(router, "POST", "/skep/backup/run", this::run);
+        add(router, "POST", "/skep/backup/cancel", this::cancel);
+        add(router, "POST", "/skep/backup/check", _ -> check());
         add(router, "GET", "/skep/backup/snapshots", _ -> listSnapshots());
         add(router, "POST", "/skep/backup/fetch", this::fetchState);
         add(router, "POST", "/skep/registry/restore", this::restoreRegistry);
+        add(router, "POST", "/skep/files/restore", this::restoreFiles);
+        add(router, "GET", "/skep/volumes/{name}/restore", this::previewRestore);
         add(router, "POST", "/skep/volumes/{name}/restore", this::restoreVolume);
     }
 
@@ -91,24 +102,39 @@ public final class RepositoryEndpoints {
         BackupSettings.Builder settings =
                 (current.hasSettings() ? current.getSettings() : BackupSettingsJson.DEFAULTS).toBuilder();
         BackupSettingsJson.readPolicy(in, settings);
+        boolean created = false;
+        List<String> warnings = new ArrayList<>();
         if (in.has("Repository")) {
             BackupRepository repository = BackupSettingsJson.repository(in.object("Repository"));
-            settings.setPassword(repository.getPassword())
-                    .setRepository(new RepositorySetup(directories)
-                            .prepare(repository, settings.getRepository().getPassword()));
+            RepositorySetup setup = new RepositorySetup(directories);
+            RepositorySetup.Prepared prepared = setup.prepare(repository, settings.getRepository());
+            settings.setPassword(repository.getPassword()).setRepository(prepared.forNodes());
+            created = prepared.created();
+            if (setup.isOnDataDisk(repository)) {
+                warnings.add(repository.getLocation() + " is on the same disk as this node's data, and would be lost"
+                        + " with it; mount another disk there, or use SFTP or S3");
+            }
         } else if (!current.hasSettings()) {
             throw new ApiException(400, "no backup repository is configured yet; name one with --repository");
         }
         var _ = cluster.execute(UpdateBackups.newBuilder().setSettings(settings));
-        return status(cluster.localState());
+        return status(cluster.localState(), created, warnings);
     }
 
     private static Reply status(ClusterState state) {
+        return status(state, false, List.of());
+    }
+
+    private static Reply status(ClusterState state, boolean created, List<String> setupWarnings) {
         ClusterBackups backups = Lookups.requireCluster(state).getBackups();
         BackupStatus status = new BackupStatus(state, Instant.now());
+        List<MountStatus> mounts = MountCoverage.of(state);
         return Reply.json(JsonOut.object(out -> {
             if (backups.hasSettings()) {
                 BackupSettingsJson.write(out, backups.getSettings());
+            }
+            if (created) {
+                out.flag("Created", true);
             }
             time(out, "NextRun", status.nextRun());
             out.array("Steps", status.steps(), (item, step) -> {
@@ -118,7 +144,13 @@ public final class RepositoryEndpoints {
                 item.flag("Overdue", step.overdue());
                 item.flag("Running", step.running());
             });
-            out.texts("Warnings", backups.hasSettings() ? warnings(state) : List.of());
+            out.array("Mounts", mounts, RepositoryEndpoints::write);
+            out.texts(
+                    "Warnings",
+                    backups.hasSettings()
+                            ? Stream.concat(setupWarnings.stream(), warnings(mounts).stream())
+                                    .toList()
+                            : List.of());
         }));
     }
 
@@ -128,13 +160,24 @@ public final class RepositoryEndpoints {
         }
     }
 
-    private static List<String> warnings(ClusterState state) {
-        List<String> unpinned = new BackupLabels(state).unpinned(state);
-        if (unpinned.isEmpty()) {
-            return List.of();
-        }
-        return List.of("these volumes are not backed up, because they are not pinned: " + names(unpinned)
-                + "; see \"skep volume policy pinned\"");
+    private static List<String> warnings(List<MountStatus> mounts) {
+        List<String> unprotected = mounts.stream()
+                .filter(MountStatus::isUnprotected)
+                .map(mount -> mount.serviceName() + ":" + mount.target())
+                .distinct()
+                .toList();
+        return unprotected.isEmpty()
+                ? List.of()
+                : List.of("these mounts are not backed up: " + names(unprotected) + "; see \"skep backup status\"");
+    }
+
+    private static void write(JsonOut out, MountStatus mount) {
+        out.text("Service", mount.serviceName());
+        out.text("Target", mount.target());
+        out.text("Source", mount.source());
+        out.text("Status", mount.protection().text());
+        out.textOrOmit("Reason", mount.reason());
+        HintJson.write(out, mount.hints());
     }
 
     private static String names(List<String> names) {
@@ -147,21 +190,43 @@ public final class RepositoryEndpoints {
         BackupCluster cluster = cluster();
         ClusterState state = cluster.read();
         var _ = BackupRunner.settings(state);
-        BackupRunner runner = new BackupRunner(cluster, directories);
-        List<BackupRunner.Result> results = new ArrayList<>();
-        for (String name : volumes) {
-            results.add(runner.backUpVolume(name));
-        }
-        if (volumes.isEmpty()) {
-            results.addAll(runner.run(new BackupStatus(state, Instant.now()).steps()));
-        }
+        List<BackupStatus.Step> steps = new BackupStatus(state, Instant.now())
+                .steps().stream()
+                        .filter(step -> !step.kind().equals(BackupStatus.CHECK))
+                        .toList();
+        BackupRun run = new BackupRun(cluster, directories);
+        List<BackupRunner.Result> results = volumes.isEmpty()
+                ? run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps))
+                : run.run(volumes.stream().distinct().toList(), List.of());
         return Reply.json(JsonOut.object(out -> {
             out.array("Steps", results, (item, result) -> {
                 item.text("Name", result.step());
                 item.textOrOmit("Snapshot", result.snapshot());
                 item.textOrOmit("Error", result.error());
             });
-            out.texts("Warnings", volumes.isEmpty() ? warnings(state) : List.of());
+            out.texts("Warnings", volumes.isEmpty() ? warnings(MountCoverage.of(cluster.localState())) : List.of());
+        }));
+    }
+
+    private Reply cancel(Call call) {
+        var _ = cluster()
+                .execute(UpdateBackups.newBuilder().setCancel(call.json().text("Volume")));
+        return Reply.json(JsonOut.object(_ -> {}));
+    }
+
+    private Reply check() throws InterruptedException {
+        BackupCluster cluster = cluster();
+        int part = RepositoryCheck.nextPart(cluster.read());
+        BackupRunner.Result result = new BackupRun(cluster, directories)
+                .run(List.of(), List.of(BackupStatus.CHECK))
+                .getFirst();
+        if (!result.error().isEmpty()) {
+            throw new ApiException(500, "the check of the backup repository failed: " + result.error());
+        }
+        return Reply.json(JsonOut.object(out -> {
+            out.number("Part", part);
+            out.number("Parts", RepositoryCheck.PARTS);
+            out.text("Snapshot", result.snapshot());
         }));
     }
 
@@ -178,6 +243,7 @@ public final class RepositoryEndpoints {
         out.text("Snapshot", snapshot.shortId());
         time(out, "Time", snapshot.time());
         out.text("Tag", snapshot.tag());
+        out.textOrOmit("Generation", snapshot.generation().replaceFirst(".*/", ""));
     }
 
     /** Works on any node, because it precedes the restore of a cluster. */
@@ -201,7 +267,7 @@ public final class RepositoryEndpoints {
     private Reply restoreRegistry(Call call) throws IOException, InterruptedException {
         Instant at = at(call.json());
         BackupRunner runner = new BackupRunner(cluster(), directories);
-        ResticSnapshot snapshot = runner.find(ResticSnapshot.REGISTRY, at);
+        ResticSnapshot snapshot = runner.find(ResticSnapshot.REGISTRY, "", at);
         List<String> missing = runner.restoreRegistry(snapshot);
         return Reply.json(JsonOut.object(out -> {
             write(out, snapshot);
@@ -214,6 +280,22 @@ public final class RepositoryEndpoints {
         }));
     }
 
+    private Reply restoreFiles(Call call) throws IOException, InterruptedException {
+        Instant at = at(call.json());
+        BackupRunner runner = new BackupRunner(cluster(), directories);
+        ResticSnapshot snapshot = runner.find(ResticSnapshot.FILES, "", at);
+        List<StackFileTree> missing = runner.restoreFiles(snapshot);
+        return Reply.json(JsonOut.object(out -> {
+            write(out, snapshot);
+            out.texts(
+                    "Warnings",
+                    missing.isEmpty()
+                            ? List.of()
+                            : List.of("some shipped files of " + StackFileTree.stacks(missing)
+                                    + " are not in that backup; run \"skep stack deploy\" again to upload them"));
+        }));
+    }
+
     private Reply restoreVolume(Call call) throws IOException, InterruptedException {
         JsonIn in = call.json();
         String name = call.path("name");
@@ -221,8 +303,8 @@ public final class RepositoryEndpoints {
         BackupCluster cluster = cluster();
         ClusterState state = cluster.read();
         BackupRunner runner = new BackupRunner(cluster, directories);
-        Node chosen = in.text("Node").isEmpty() ? null : findNode(state, in.text("Node"));
-        ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), at);
+        Node chosen = in.text("Node").isEmpty() ? null : ObjectLookup.findReadyNode(state, in.text("Node"));
+        ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), in.text("Cluster"), at);
         Node target = chosen != null ? chosen : defaultTarget(state, name);
         VolumeJob job = runner.restoreVolume(name, target.getId(), snapshot);
         if (job.getPhase() != VolumeJob.Phase.SUCCEEDED) {
@@ -231,16 +313,22 @@ public final class RepositoryEndpoints {
         return Reply.json(JsonOut.object(out -> {
             write(out, snapshot);
             out.text("Node", DisplayFormat.name(target));
+            out.texts("Warnings", RestoreTarget.warnings(state, name, target));
         }));
     }
 
-    /** A replacement often has the host name of the lost node, which is still listed. */
-    private static Node findNode(ClusterState state, String reference) {
-        List<Node> ready = state.nodes().values().stream()
-                .filter(node -> ObjectLookup.nodeName(node).equals(reference)
-                        && node.getStatus().getState() == NodeStatus.State.READY)
-                .toList();
-        return ready.size() == 1 ? ready.getFirst() : ObjectLookup.find(state, Kind.NODE, reference);
+    private Reply previewRestore(Call call) throws InterruptedException {
+        ClusterState state = cluster().read();
+        String name = call.path("name");
+        Node target = call.query("node").isEmpty()
+                ? defaultTarget(state, name)
+                : ObjectLookup.findReadyNode(state, call.query("node"));
+        VolumeRecord volume = state.volumes().get(name);
+        boolean hasCopy = volume != null && new VolumeSurveyor(new ClusterProvider(node)).hasCopy(target, volume);
+        return Reply.json(JsonOut.object(out -> {
+            out.flag("HasCopy", hasCopy);
+            out.texts("Warnings", RestoreTarget.warnings(state, name, target));
+        }));
     }
 
     private static Node defaultTarget(ClusterState state, String name) {

@@ -1,6 +1,7 @@
 package io.skep.api.distribution;
 
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
@@ -15,6 +16,7 @@ import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.RegistryImageIds;
 import io.skep.wire.UpdateRegistry;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -23,10 +25,12 @@ import java.util.Set;
 /** {@code /skep/registry}: configures the cluster registry and lists or removes its images. A Skep extension. */
 public final class RegistryAdminEndpoints {
     private final ClusterProvider clusterProvider;
+    private final EngineProvider engine;
     private final RegistryPeers peers;
 
-    public RegistryAdminEndpoints(ClusterProvider gate, RegistryPeers peers) {
-        this.clusterProvider = gate;
+    public RegistryAdminEndpoints(ClusterProvider clusterProvider, EngineProvider engine, RegistryPeers peers) {
+        this.clusterProvider = clusterProvider;
+        this.engine = engine;
         this.peers = peers;
     }
 
@@ -39,7 +43,11 @@ public final class RegistryAdminEndpoints {
     private Reply list(Call call) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         Registry registry = RegistryTable.settings(state);
-        List<Set<String>> held = peers.manifestsByManager();
+        List<Set<String>> held = new ArrayList<>(peers.manifestsOfOthers());
+        // Not through a node call, which fails while this manager's own agent reconnects.
+        if (engine.engineOrNull() != null) {
+            held.add(engine.registry().manifests().keySet());
+        }
         List<RegistryImage> images = state.registryImages().values().stream()
                 .filter(image -> !RegistryNames.isDigest(image.getId()))
                 .sorted(Comparator.comparing(RegistryImage::getId))

@@ -4,6 +4,7 @@ import io.skep.common.EngineException;
 import io.skep.common.RpcErrors;
 import io.skep.control.model.CommandException;
 import io.skep.node.SwarmException;
+import java.util.Locale;
 
 /** Maps command, swarm and engine errors to HTTP statuses and messages. */
 public final class ErrorMapper {
@@ -23,6 +24,10 @@ public final class ErrorMapper {
         while (cause.getCause() != null && cause.getCause().toString().equals(cause.getMessage())) {
             cause = cause.getCause();
         }
+        if (String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("no space left on device")) {
+            return "this node's disk is full; delete some files outside Skep, because even a removal needs a little"
+                    + " space: " + cause.getMessage();
+        }
         return cause.getMessage() == null
                 ? "internal error; see the skepd log"
                 : "internal error: " + cause.getMessage();
@@ -41,6 +46,7 @@ public final class ErrorMapper {
             case NOT_MODIFIED -> 304;
             case FORBIDDEN -> 403;
             case UNAUTHORIZED -> 401;
+            case TOO_MANY_REQUESTS -> 429;
             case NOT_IMPLEMENTED -> 501;
             case UNAVAILABLE -> 503;
             case INTERNAL -> 500;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.skep.api.backend.EngineProvider;
+import io.skep.api.backend.ForwardedCall;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.TaskContainers;
 import io.skep.api.http.ApiException;

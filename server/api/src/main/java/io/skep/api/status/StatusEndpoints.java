@@ -4,6 +4,8 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.json.HintJson;
+import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
@@ -15,20 +17,24 @@ import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
+import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -46,22 +52,26 @@ public final class StatusEndpoints {
     private final String hostname;
     private final UnaryOperator<ClusterState> authorizedView;
     private final BooleanSupplier isAdministrator;
+    private final BiFunction<ClusterState, Hint, Hint> callerHints;
 
     /**
      * Creates the endpoint.
      *
      * @param node unfiltered, because hidden objects can be the cause of a finding
      * @param authorizedView filters a state for the caller
+     * @param callerHints adapts a hint to the caller's permissions
      */
     public StatusEndpoints(
             SwarmNode node,
             String hostname,
             UnaryOperator<ClusterState> authorizedView,
-            BooleanSupplier isAdministrator) {
+            BooleanSupplier isAdministrator,
+            BiFunction<ClusterState, Hint, Hint> callerHints) {
         this.node = node;
         this.hostname = hostname;
         this.authorizedView = authorizedView;
         this.isAdministrator = isAdministrator;
+        this.callerHints = callerHints;
     }
 
     public void addTo(Router router) {
@@ -111,7 +121,7 @@ public final class StatusEndpoints {
         ClusterState state = cluster.localState();
         ClusterState visible = authorizedView.apply(state);
         List<Member> members = cluster.members();
-        Instant now = Instant.now();
+        Instant now = cluster.now();
         ClusterStatus status = new ClusterStatus(state, visible, members, now);
         List<StatusFinding> findings = new ArrayList<>(status.findings());
 
@@ -129,10 +139,15 @@ public final class StatusEndpoints {
             }
         }
         findings.addAll(backups(state, visible, administrator, now));
+        findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
 
-        QuorumStatus quorum = QuorumStatus.of(members);
+        QuorumStatus quorum = QuorumStatus.of(members, state);
         Node leader = visible.nodes().get(quorum.leaderId());
         return reply(self.name(), findings, out -> {
+            List<StatusFinding> notices = notices(state, visible, administrator);
+            if (!notices.isEmpty()) {
+                out.array("Notices", notices, StatusEndpoints::write);
+            }
             out.object("Quorum", part -> {
                 part.flag("Available", quorum.isAvailable());
                 part.text("Leader", leader == null || !quorum.isAvailable() ? "" : DisplayFormat.name(leader));
@@ -145,7 +160,10 @@ public final class StatusEndpoints {
             out.object("Nodes", part -> {
                 part.number("Total", nodes.size());
                 part.number(
-                        "Ready", nodes.stream().filter(StatusEndpoints::isReady).count());
+                        "Ready",
+                        nodes.stream()
+                                .filter(each -> isReady(each) && Nodes.blockingCondition(each) == null)
+                                .count());
             });
             out.object("Services", part -> {
                 part.number("Total", visible.services().size());
@@ -174,9 +192,10 @@ public final class StatusEndpoints {
             ClusterState state, ClusterState visible, boolean administrator, Instant now) {
         List<StatusFinding> findings = new ArrayList<>();
         for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
-            if ((step.failed() || step.overdue())
-                    && (administrator || visible.volumes().get(step.volume()) != null)) {
-                NodeCondition condition = BackupStatus.condition(step);
+            VolumeRecord volume = visible.volumes().get(step.volume());
+            if ((step.failed() || step.overdue()) && (administrator || volume != null)) {
+                NodeCondition condition =
+                        BackupStatus.condition(volume == null ? step : step.withError(volume.getBackupError()));
                 findings.add(new StatusFinding(
                         Severity.WARNING,
                         Category.BACKUP,
@@ -187,6 +206,26 @@ public final class StatusEndpoints {
             }
         }
         return findings;
+    }
+
+    /** Reports the data that a cluster with a repository does not back up. Most fixes need the admin role. */
+    private static List<StatusFinding> notices(ClusterState state, ClusterState visible, boolean administrator) {
+        Cluster cluster = state.cluster();
+        if (cluster == null || !cluster.getBackups().hasSettings()) {
+            return List.of();
+        }
+        return MountCoverage.of(state).stream()
+                .filter(mount -> mount.isUnprotected()
+                        && visible.services().get(mount.service().getId()) != null)
+                .limit(FINDINGS_MAX)
+                .map(mount -> new StatusFinding(
+                        Severity.NOTICE,
+                        Category.BACKUP,
+                        Subject.of(mount.service()),
+                        mount.target() + " (" + mount.source() + ") is not backed up: " + mount.reason(),
+                        List.of(),
+                        administrator ? mount.hints() : List.of(new Hint("ask an administrator to back it up", ""))))
+                .toList();
     }
 
     private static Reply reply(String node, List<StatusFinding> findings, Consumer<JsonOut> summary) {
@@ -211,9 +250,6 @@ public final class StatusEndpoints {
         out.text("Name", finding.subject().name());
         out.text("Message", finding.message());
         out.texts("Details", finding.details());
-        out.array("Hints", finding.hints(), (hint, value) -> {
-            hint.text("Text", value.text());
-            hint.textOrOmit("Command", value.command());
-        });
+        HintJson.write(out, finding.hints());
     }
 }

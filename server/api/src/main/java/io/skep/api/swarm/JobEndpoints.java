@@ -85,7 +85,10 @@ public final class JobEndpoints {
             out.number("History", schedule.history());
             HandledTimes handled =
                     new HandledTimes(schedule.cron(), job.getSchedule().getHandledList());
-            out.time("NextRunAt", Times.of(handled.next(clock.instant())));
+            out.flag("Suspended", JobSchedule.isSuspended(job));
+            if (!JobSchedule.isSuspended(job)) {
+                out.time("NextRunAt", Times.of(handled.next(clock.instant())));
+            }
             out.flag("Queued", job.getSchedule().hasQueued());
         }
         Map<Long, List<Task>> tasks = state.tasksOfService(job.getId()).stream()

@@ -63,7 +63,11 @@ public final class RotationEndpoints {
         ClusterState before = clusterProvider.cluster().read();
         DataVersion current = current(before, kind, call.path("name"));
         SecretSpec content = SecretJson.readSecret(body);
-        RotateData.Builder request = request(current, content.getData())
+        String restored = body.text("RestoreID");
+        RotateData.Builder request = request(
+                        restored.isEmpty() ? current : version(before, current, restored), content.getData())
+                .setRestore(!restored.isEmpty())
+                .setFromStack(body.flag("FromStack"))
                 .setUpdateServices(!body.has("UpdateServices") || body.flag("UpdateServices"))
                 .setDryRun(body.flag("DryRun"));
         if (content.hasTemplating()) {
@@ -72,9 +76,12 @@ public final class RotationEndpoints {
         if (body.has("Timeout")) {
             request.setTimeout(body.duration("Timeout"));
         }
-        String id = clusterProvider
-                .execute(command -> command.setRotateData(request))
-                .getId();
+        // Tells a stack's unchanged file from one that has the rotated content by now.
+        boolean kept = request.getFromStack()
+                && request.getDryRun()
+                && current.isRotated()
+                && !execute(request.clone().setFromStack(false)).equals(current.id());
+        String id = execute(request);
         ClusterState after = clusterProvider.cluster().localState();
         DataVersion result = kind.get(after, id);
         List<Service> outdated = current.services(before).stream()
@@ -86,11 +93,26 @@ public final class RotationEndpoints {
             out.text("Name", current.name());
             out.number("Version", result == null ? current.lastNumber() + 1 : result.number());
             out.flag("Changed", !id.equals(current.id()));
+            out.flag("Rotated", result != null && result.isRotated());
+            out.flag("Kept", kept && id.equals(current.id()));
             out.array("Services", outdated, RotationEndpoints::write);
             if (!request.getDryRun()) {
                 writeRotation(out, after, current.current(after));
             }
         }));
+    }
+
+    private String execute(RotateData.Builder request) {
+        return clusterProvider
+                .execute(command -> command.setRotateData(request))
+                .getId();
+    }
+
+    private static DataVersion version(ClusterState state, DataVersion current, String id) {
+        return current.versions(state).stream()
+                .filter(version -> version.id().equals(id))
+                .findFirst()
+                .orElseThrow(() -> new ApiException(404, current + " has no version with the ID " + id));
     }
 
     private Reply versions(DataKind kind, Call call) {
@@ -103,6 +125,7 @@ public final class RotationEndpoints {
                 item.text("ID", version.id());
                 item.number("Version", version.number());
                 item.flag("Current", version.isCurrent());
+                item.flag("Rotated", version.isRotated());
                 item.time("CreatedAt", version.meta().getCreatedAt());
                 item.array(
                         "Services",

@@ -10,6 +10,7 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.SecretJson;
+import io.skep.common.StackRecords;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.VersionRules;
 import io.skep.store.Kind;
@@ -125,6 +126,10 @@ public final class SecretEndpoints {
 
     private <T extends Message, S> Reply create(Resource<T, S> resource, Call call) {
         S spec = resource.reader().apply(call.json());
+        if (spec instanceof ConfigSpec config
+                && StackRecords.isRecord(config.getAnnotations().getName())) {
+            StackRecordCheck.require(clusterProvider.cluster().read(), config);
+        }
         CommandResult result =
                 clusterProvider.execute(command -> resource.create().accept(command, spec));
         String id = resource.kind().id(resource.created().apply(result));

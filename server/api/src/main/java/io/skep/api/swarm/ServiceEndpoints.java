@@ -10,6 +10,9 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
+import io.skep.backup.mount.MountCoverage;
+import io.skep.control.explain.BackupExclusions;
+import io.skep.control.explain.UnservedPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
@@ -151,11 +154,12 @@ public final class ServiceEndpoints {
         ServiceSpec read = ServiceJson.readSpec(call.json(), call.version());
         ServiceSpec spec = withAuth(withNetworkIds(read), call.header(REGISTRY_AUTH));
         VolumeSurveyor.Result volumes = surveyor.forService("", spec);
+        ClusterState before = clusterProvider.cluster().localState();
         CommandResult result = clusterProvider.execute(command -> volumes.addTo(command)
                 .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
         return Reply.json(201, JsonOut.object(out -> {
             out.text("ID", result.getService().getId());
-            out.textsOrNull("Warnings", warnings(result.getService().getId()));
+            out.textsOrNull("Warnings", warnings(before, result.getService().getId()));
         }));
     }
 
@@ -175,23 +179,27 @@ public final class ServiceEndpoints {
                 : withAuthOf(wanted, current, call.query("registryAuthFrom"));
         VolumeSurveyor.Result volumes = surveyor.forService(
                 current.getId(), rollback == UpdateServiceRequest.Rollback.NONE ? spec : current.getPreviousSpec());
+        ClusterState before = clusterProvider.cluster().localState();
         clusterProvider.execute(command -> volumes.addTo(command)
                 .setUpdateService(UpdateServiceRequest.newBuilder()
                         .setServiceId(current.getId())
                         .setServiceVersion(Version.newBuilder().setIndex(version))
                         .setSpec(spec)
                         .setRollback(rollback)));
-        return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings(current.getId()))));
+        return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings(before, current.getId()))));
     }
 
-    private List<String> warnings(String serviceId) {
+    private List<String> warnings(ClusterState before, String serviceId) {
         ClusterState state = clusterProvider.cluster().localState();
         Service service = state.services().get(serviceId);
         if (service == null) {
             return List.of();
         }
         List<String> warnings = new ArrayList<>(VolumeWarnings.of(state, service));
+        warnings.addAll(BackupExclusions.warnings(before, state, service));
+        warnings.addAll(MountCoverage.updateWarnings(state, service));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
+        warnings.addAll(UnservedPorts.warnings(state, service));
         return warnings;
     }
 

@@ -11,6 +11,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.NetworkJson;
 import io.skep.api.json.SecretJson;
 import io.skep.api.json.ServiceJson;
+import io.skep.backup.mount.MountCoverage;
 import io.skep.common.ApiVersion;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.TaskStates;
@@ -199,6 +200,7 @@ public final class StackCheckEndpoints {
                 .filter(task -> !TaskStates.isTerminal(task) && task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE)
                 .sorted(Comparator.comparingLong(Task::getSlot).thenComparing(Task::getNodeId))
                 .toList();
+        out.texts("DiscardedVolumes", MountCoverage.discardedTargets(state, updated));
         out.texts("Tasks", names(updated, tasks.stream()));
         out.texts(
                 "ReplacedTasks",

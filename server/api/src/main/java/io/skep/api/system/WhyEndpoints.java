@@ -8,9 +8,11 @@ import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.json.HintJson;
 import io.skep.common.EditDistance;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.Explanation;
+import io.skep.control.explain.Explanation.Hint;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
@@ -21,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -30,6 +33,7 @@ public final class WhyEndpoints {
 
     private final ClusterProvider clusterProvider;
     private final UnaryOperator<ClusterState> authorizedView;
+    private final BiFunction<ClusterState, Hint, Hint> callerHints;
     private final InstantSource clock = InstantSource.system();
 
     /**
@@ -37,10 +41,13 @@ public final class WhyEndpoints {
      *
      * @param gate to the whole cluster, as what nobody may see can be the reason
      * @param sight what of a state the caller may see, and is told of
+     * @param callerHints adapts a hint to the caller's permissions
      */
-    public WhyEndpoints(ClusterProvider gate, UnaryOperator<ClusterState> sight) {
+    public WhyEndpoints(
+            ClusterProvider gate, UnaryOperator<ClusterState> sight, BiFunction<ClusterState, Hint, Hint> callerHints) {
         this.clusterProvider = gate;
         this.authorizedView = sight;
+        this.callerHints = callerHints;
     }
 
     public void addTo(Router router) {
@@ -61,7 +68,8 @@ public final class WhyEndpoints {
                     case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));
                     case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
                     default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
-                });
+                },
+                hint -> callerHints.apply(state, hint));
     }
 
     /** What a caller sees of an object can lack what tells its versions apart. */
@@ -79,7 +87,9 @@ public final class WhyEndpoints {
                 .toList();
         for (Kind<?> kind : kinds) {
             try {
-                return ObjectLookup.find(state, kind, name);
+                return kind == Kind.NODE
+                        ? ObjectLookup.findReadyNode(state, name)
+                        : ObjectLookup.find(state, kind, name);
             } catch (ApiException e) {
                 if (e.status() != 404) {
                     throw e;
@@ -104,17 +114,17 @@ public final class WhyEndpoints {
         return names.isEmpty() ? "" : "; did you mean " + EditDistance.closest(name, names.stream()) + "?";
     }
 
-    private static Reply json(Explanation explanation) {
+    private static Reply json(Explanation explanation, UnaryOperator<Hint> adapt) {
         return Reply.json(JsonOut.object(out -> {
             out.text("Kind", explanation.kind());
             out.text("ID", explanation.id());
             out.text("Name", explanation.name());
             out.text("Summary", explanation.summary());
-            out.array("Findings", explanation.findings(), WhyEndpoints::write);
+            out.array("Findings", explanation.findings(), (item, finding) -> write(item, finding, adapt));
         }));
     }
 
-    private static void write(JsonOut out, Explanation.Finding finding) {
+    private static void write(JsonOut out, Explanation.Finding finding, UnaryOperator<Hint> adapt) {
         out.texts("Subjects", finding.subjects());
         out.number("More", finding.more());
         out.text("Text", finding.text());
@@ -123,9 +133,6 @@ public final class WhyEndpoints {
             place.number("More", value.more());
             place.texts("Reasons", value.reasons());
         });
-        out.array("Hints", finding.hints(), (hint, value) -> {
-            hint.text("Text", value.text());
-            hint.textOrOmit("Command", value.command());
-        });
+        HintJson.write(out, finding.hints().stream().map(adapt).toList());
     }
 }

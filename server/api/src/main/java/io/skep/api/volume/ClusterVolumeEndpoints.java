@@ -58,7 +58,9 @@ public final class ClusterVolumeEndpoints {
         router.add("DELETE", "/skep/volumes/{name}", this::remove);
         router.add("POST", "/skep/volumes/{name}/release", this::release);
         router.add("POST", "/skep/volumes/{name}/adopt", this::adopt);
+        VolumeComparisonEndpoints.addToManager(router, clusterProvider, isAdministrator);
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
+        new VolumeTransferEndpoints(clusterProvider).addTo(router);
     }
 
     static ApiException notFound(String name) {
@@ -163,7 +165,12 @@ public final class ClusterVolumeEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord volume = state.volumes().get(name);
         Node owner = volume == null ? null : state.nodes().get(volume.getNodeId());
-        String missingOn = owner != null && inventory(owner, name).lacks(name) ? owner.getId() : "";
+        String missingOn = volume != null
+                        && volume.getHostPath().isEmpty()
+                        && owner != null
+                        && inventory(owner, name).lacks(name)
+                ? owner.getId()
+                : "";
         return change(
                 name,
                 UpdateVolume.newBuilder()
@@ -176,9 +183,17 @@ public final class ClusterVolumeEndpoints {
         if (reference.isEmpty()) {
             throw new ApiException(400, "Node is required: the node whose copy becomes the current one");
         }
-        Node node = ObjectLookup.find(clusterProvider.cluster().read(), Kind.NODE, reference);
+        Node node = ObjectLookup.findReadyNode(clusterProvider.cluster().read(), reference);
         Inventory inventory = inventory(node, name);
-        if (inventory.lacks(name)) {
+        VolumeRecord volume = clusterProvider.cluster().localState().volumes().get(name);
+        if (volume != null && !volume.getHostPath().isEmpty()) {
+            if (!surveyor.hasCopy(node, volume)) {
+                throw new ApiException(
+                        404,
+                        "node " + DisplayFormat.name(node) + " does not report the path " + volume.getHostPath()
+                                + "; copy it there, and check that the node runs the current Skep");
+            }
+        } else if (inventory.lacks(name)) {
             throw new ApiException(404, "node " + DisplayFormat.name(node) + " has no volume " + name);
         }
         LocalVolume local = inventory.volumes().get(name);

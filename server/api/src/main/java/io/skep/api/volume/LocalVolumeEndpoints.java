@@ -30,6 +30,9 @@ public final class LocalVolumeEndpoints {
     public void addTo(Router router) {
         router.add("POST", PATH, this::list);
         router.add("DELETE", PATH + "/{name}", this::remove);
+        NodePaths.addToNode(router);
+        VolumeComparisonEndpoints.addToNode(router, engineProvider);
+        new LocalTransferEndpoints(engineProvider).addTo(router);
     }
 
     /** The body has one name per line, or is empty for all volumes. */

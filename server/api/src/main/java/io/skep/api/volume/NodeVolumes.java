@@ -1,14 +1,22 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
+import io.skep.api.backend.ForwardedCall;
 import io.skep.api.backend.NodeRequests;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
+import io.skep.manager.relay.NodeCallStream;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.LocalVolumes;
 import io.skep.wire.Node;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -19,18 +27,14 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and removes the volumes of other nodes, through their {@link LocalVolumeEndpoints}. */
 final class NodeVolumes {
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration SIZE_TIMEOUT = Duration.ofSeconds(30);
-    private static final int CONCURRENT_CALLS_MAX = 32;
 
     private final ClusterAccess cluster;
 
@@ -100,24 +104,14 @@ final class NodeVolumes {
         List<Callable<Inventory>> calls = sorted.stream()
                 .<Callable<Inventory>>map(node -> () -> list(node, query, body))
                 .toList();
-        ExecutorService threads = Executors.newFixedThreadPool(
-                CONCURRENT_CALLS_MAX, Thread.ofVirtual().factory());
-        try {
-            List<Future<Inventory>> results = threads.invokeAll(calls, timeout.toMillis(), TimeUnit.MILLISECONDS);
-            Map<String, Inventory> inventories = new LinkedHashMap<>();
-            for (int i = 0; i < sorted.size(); i++) {
-                Node node = sorted.get(i);
-                inventories.put(
-                        node.getId(),
-                        results.get(i).state() == Future.State.SUCCESS
-                                ? results.get(i).resultNow()
-                                : new Inventory(
-                                        node, Map.of(), "node " + DisplayFormat.name(node) + " is not responding"));
-            }
-            return inventories;
-        } finally {
-            threads.shutdownNow();
+        List<Optional<Inventory>> results = ParallelCalls.run(calls, timeout);
+        Map<String, Inventory> inventories = new LinkedHashMap<>();
+        for (int i = 0; i < sorted.size(); i++) {
+            Node node = sorted.get(i);
+            String silent = "node " + DisplayFormat.name(node) + " is not responding";
+            inventories.put(node.getId(), results.get(i).orElse(new Inventory(node, Map.of(), silent)));
         }
+        return inventories;
     }
 
     private Inventory list(Node node, String query, ByteString body) throws IOException, InterruptedException {
@@ -130,6 +124,29 @@ final class NodeVolumes {
                 .getVolumesList()
                 .forEach(volume -> volumes.put(volume.getName(), volume));
         return new Inventory(node, volumes, null);
+    }
+
+    /**
+     * Passes a request about a volume's files to a node, and returns its response.
+     *
+     * @param target starts with the volume's name, and may have a query
+     */
+    Reply forward(Call call, Node node, String target, Router.InputMode input) throws InterruptedException {
+        String name = DisplayFormat.name(node);
+        String unreachable = unreachable(node);
+        if (unreachable != null) {
+            throw new ApiException(503, unreachable);
+        }
+        if (NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
+            throw new ApiException(409, "node " + name + " runs an older Skep version; upgrade it first");
+        }
+        String uri = LocalVolumeEndpoints.PATH + "/" + target;
+        NodeCallStream<NodeRequest, NodeAnswer> stream = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
+                .setNodeId(node.getId())
+                .setMethod(call.method())
+                .setUri(uri)
+                .build()));
+        return ForwardedCall.forward(uri, input, call, stream, name);
     }
 
     /** Deletes a volume and its data from a node. It is no error if the node has none. */

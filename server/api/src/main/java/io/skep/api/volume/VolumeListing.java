@@ -3,6 +3,7 @@ package io.skep.api.volume;
 import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.volume.Volumes;
 import io.skep.store.ClusterState;
@@ -90,6 +91,7 @@ final class VolumeListing {
         out.number("Generation", volume.getGeneration());
         out.flag("Ambiguous", volume.getAmbiguous());
         out.time("CreatedAt", volume.getMeta().getCreatedAt());
+        out.textOrOmit("HostPath", volume.getHostPath());
         out.map("Labels", volume.getLabelsMap());
         if (volume.hasHold()) {
             out.object("Hold", hold -> {
@@ -149,6 +151,7 @@ final class VolumeListing {
         }
         if (volume.getKind() == VolumeRecord.Kind.PINNED
                 && volume.getData() != VolumeRecord.Data.NEW
+                && volume.getHostPath().isEmpty()
                 && inventory.lacks(volume.getName())) {
             return "missing";
         }
@@ -157,6 +160,9 @@ final class VolumeListing {
         }
         if (volume.hasHold()) {
             return "held";
+        }
+        if (!RestoredVolumes.awaitedNodes(state, volume).isEmpty()) {
+            return "unconfirmed";
         }
         return volume.getAmbiguous() ? "ambiguous" : "current";
     }

@@ -12,7 +12,6 @@ import io.skep.control.volume.MoveStatus;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.Kind;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
@@ -42,8 +41,9 @@ final class VolumeMoveEndpoints {
             throw new ApiException(400, "Node is required: the node to move the volume to");
         }
         MoveVolume.Builder move = MoveVolume.newBuilder()
-                .setTargetId(ObjectLookup.find(clusterProvider.cluster().read(), Kind.NODE, body.text("Node"))
-                        .getId());
+                .setTargetId(
+                        ObjectLookup.findReadyNode(clusterProvider.cluster().read(), body.text("Node"))
+                                .getId());
         if (body.has("Retention")) {
             move.setRetention(body.duration("Retention"));
         }

@@ -67,6 +67,11 @@ final class VolumeRemoval {
                     + " in shared-volume-root");
             return;
         }
+        if (!volume.getHostPath().isEmpty()) {
+            execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
+            warnAboutHostPath(volume);
+            return;
+        }
         List<Node> holders = Stream.concat(
                         volume.getStaleCopiesList().stream().map(copy -> copy.getNodeId()),
                         Stream.of(volume.getNodeId()))
@@ -93,7 +98,11 @@ final class VolumeRemoval {
             }
         }
         if (volume != null && VolumeRecords.hasStaleCopy(volume, node.getId())) {
-            delete(node);
+            if (volume.getHostPath().isEmpty()) {
+                delete(node);
+            } else {
+                warnAboutHostPath(volume);
+            }
             execute(UpdateVolume.newBuilder()
                     .setRemoveCopy(UpdateVolume.RemoveCopy.newBuilder().setNodeId(node.getId())));
         } else if (nodes.list(List.of(node), List.of(name)).values().stream().allMatch(each -> each.lacks(name))) {
@@ -101,6 +110,10 @@ final class VolumeRemoval {
         } else {
             delete(node);
         }
+    }
+
+    private void warnAboutHostPath(VolumeRecord volume) {
+        warnings.add("the host path " + volume.getHostPath() + " was kept; Skep deletes no source of a bind mount");
     }
 
     private Node onlyHolder() throws InterruptedException {

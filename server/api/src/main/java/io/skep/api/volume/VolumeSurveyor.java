@@ -2,6 +2,7 @@ package io.skep.api.volume;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.bind.BindSources;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
@@ -9,8 +10,10 @@ import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;
 import io.skep.wire.LocalVolume;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import io.skep.wire.VolumeSurvey;
 import java.util.ArrayList;
@@ -48,20 +51,37 @@ public final class VolumeSurveyor {
 
         /** Attaches the survey to a command, unless it is empty. */
         public Command.Builder addTo(Command.Builder command) {
-            return survey.getNodeIdsCount() == 0 ? command : command.setVolumeSurvey(survey);
+            return survey.equals(VolumeSurvey.getDefaultInstance()) ? command : command.setVolumeSurvey(survey);
         }
     }
 
-    /** Surveys the volumes that a service's new spec pins. */
+    /** Surveys the volumes that a service's new spec pins, and the bind sources that it locates. */
     public Result forService(String serviceId, ServiceSpec spec) throws InterruptedException {
         Service service = Service.newBuilder().setId(serviceId).setSpec(spec).build();
-        if (NamedMount.of(service, 1).isEmpty()) {
+        Set<String> paths = BindSources.relevantTo(spec);
+        if (paths.isEmpty() && NamedMount.of(service, 1).isEmpty()) {
             return Result.NONE;
         }
         ClusterAccess cluster = clusterProvider.cluster();
         ClusterState state = cluster.read();
         boolean byPolicy = VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED;
-        return survey(cluster, state, newNames(state, service, byPolicy));
+        Result volumes = survey(cluster, state, newNames(state, service, byPolicy));
+        return new Result(
+                volumes.survey().toBuilder()
+                        .addAllPaths(NodePaths.survey(cluster, state.nodes().values(), paths))
+                        .build(),
+                volumes.gaps());
+    }
+
+    /** Returns whether a node reports that it has a volume, or the host path of a bind's record. */
+    public boolean hasCopy(Node node, VolumeRecord volume) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        return volume.getHostPath().isEmpty()
+                ? new NodeVolumes(cluster)
+                        .list(List.of(node), List.of(volume.getName())).values().stream()
+                                .anyMatch(inventory -> inventory.volumes().containsKey(volume.getName()))
+                : NodePaths.survey(cluster, List.of(node), Set.of(volume.getHostPath())).stream()
+                        .anyMatch(VolumeSurvey.Path::getExists);
     }
 
     /** Surveys the volumes that the policy {@code pinned} pins. */
@@ -85,7 +105,10 @@ public final class VolumeSurveyor {
         Set<String> names = new TreeSet<>();
         for (NamedMount mount : mounts) {
             if (state.volumes().get(mount.name()) == null
-                    && (NamedMount.asksForRecord(mount.mount()) || (byPolicy && mount.followsPolicy(spec)))) {
+                    && !mount.isAnonymous()
+                    && (NamedMount.asksForRecord(mount.mount())
+                            || mount.isKeptBy(spec)
+                            || (byPolicy && mount.followsPolicy(spec)))) {
                 names.add(mount.name());
             }
         }

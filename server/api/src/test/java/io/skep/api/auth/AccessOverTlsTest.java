@@ -25,6 +25,7 @@ import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.ConfigSpec;
 import io.skep.wire.ContainerSpec;
@@ -47,6 +48,7 @@ import io.skep.wire.TaskSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateStatus;
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -396,6 +398,32 @@ class AccessOverTlsTest {
                 .isTrue();
         assertThat(post("root", "/skep/volume-policy", "{'Policy': 'sticky'}").status())
                 .isEqualTo(400);
+
+        assertThatLeavingTheBackupsIsReported();
+    }
+
+    private void assertThatLeavingTheBackupsIsReported() throws Exception {
+        cluster.submit(change -> {
+            VolumeRecord.Builder volume =
+                    Objects.requireNonNull(change.state().volumes().get("shop_data")).toBuilder();
+            volume.getLastBackupBuilder();
+            change.put(Kind.VOLUME, volume.build());
+            Cluster.Builder configured = Objects.requireNonNull(change.state().cluster()).toBuilder();
+            configured.getBackupsBuilder().getSettingsBuilder();
+            change.put(Kind.CLUSTER, configured.build());
+        });
+        long version = Objects.requireNonNull(cluster.read().services().byName("shop_db"))
+                .getMeta()
+                .getVersion()
+                .getIndex();
+        String ephemeral =
+                "{'Name': 'shop_db', 'Labels': {'" + CallerPermissions.STACK_LABEL + "': 'shop'}, 'TaskTemplate':"
+                        + " {'ContainerSpec': {'Image': 'db:1', 'Mounts': [{'Type': 'volume', 'Source': 'shop_data', 'Target': '/data',"
+                        + " 'VolumeOptions': {'Labels': {'io.skep.volume': 'ephemeral'}}}]}}}";
+
+        assertThat(post("otto", "/services/shop_db/update?version=" + version + "&", ephemeral)
+                        .body())
+                .contains("volume shop_data is no longer backed up");
     }
 
     @Test
@@ -446,7 +474,13 @@ class AccessOverTlsTest {
         assertThat(request("vera", "GET /skep/why/shop_far", "").body())
                 .contains("pending: no suitable node", "\"Names\":[\"" + seen + "\"],\"More\":1")
                 .doesNotContain(hidden);
-        assertThat(request("root", "GET /skep/why/shop_far", "").body()).contains(seen, hidden);
+        assertThat(request("root", "GET /skep/why/shop_far", "").body())
+                .contains(seen, hidden, "docker service update");
+        for (String diagnosis : List.of("GET /skep/why/shop_far", "GET /skep/status")) {
+            assertThat(request("vera", diagnosis, "").body())
+                    .contains("ask an operator: ")
+                    .doesNotContain("docker service update");
+        }
         assertThat(request("vera", "GET /skep/why/" + seen, "").body()).doesNotContain("bank");
         assertThat(request("vera", "GET /skep/why/bank_web", "").status()).isEqualTo(404);
 
@@ -612,6 +646,17 @@ class AccessOverTlsTest {
     private String checkSelf(String person, String command) throws Exception {
         return request(person, "GET /skep/access/self?check=" + command.replace(' ', '+') + "&", "")
                 .body();
+    }
+
+    @Test
+    void checksReadArgumentsAsDockerDoes() throws Exception {
+        assertThat(check("otto", "service scale shop_web=2")).contains("\"Allowed\":true");
+        assertThat(check("vera", "service scale shop_web=2")).contains("\"Allowed\":false", "read-only access");
+        assertThat(check("otto", "service scale shop_web=2 bank_web=0"))
+                .contains("\"Allowed\":false", "service bank_web does not exist");
+        assertThat(check("otto", "service rm shop_web bank_web")).contains("\"Allowed\":false");
+        assertThat(checkSelf("otto", "service scale shop_web=two")).contains("expected SERVICE=REPLICAS");
+        assertThat(checkSelf("otto", "service update --force shop_web")).contains("leave out --force");
     }
 
     @Test

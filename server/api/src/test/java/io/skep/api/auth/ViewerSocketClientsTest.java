@@ -106,7 +106,10 @@ class ViewerSocketClientsTest {
                     PATIENCE);
             administrator.send("POST", "/services/create", "{\"Name\": \"shop_web\", " + label + """
                     , "TaskTemplate": {"Networks": [{"Target": "shop_net"}],
-                     "ContainerSpec": {"Image": "web:1", "Env": ["PASSWORD=hidden"]}}}""", PATIENCE);
+                     "LogDriver": {"Name": "splunk", "Options": {"splunk-token": "PASSWORD"}},
+                     "ContainerSpec": {"Image": "web:1", "Env": ["PASSWORD=hidden"],
+                      "Mounts": [{"Type": "volume", "Source": "films", "Target": "/films", "VolumeOptions":
+                       {"DriverConfig": {"Options": {"type": "cifs", "o": "username=u,password=PASSWORD"}}}}]}}}""", PATIENCE);
             var _ = cluster.execute(Command.newBuilder()
                     .setUpdateAccess(UpdateAccess.newBuilder().setGrant(RULE))
                     .build());

@@ -7,6 +7,7 @@ import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.skep.api.FakeCluster;
 import io.skep.api.FakeNode;
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Router;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.registry.RegistryTable;
@@ -23,7 +24,8 @@ class RegistryAdminEndpointsTest {
         try (FakeCluster cluster =
                 FakeCluster.start(RootCertificateAuthority.create(Instant.now()).certificatePem())) {
             node.manage(cluster, FakeCluster.MANAGER_ID, "127.0.0.1");
-            new RegistryAdminEndpoints(new ClusterProvider(node), node.registryPeers()).addTo(router);
+            new RegistryAdminEndpoints(new ClusterProvider(node), new EngineProvider(null), node.registryPeers())
+                    .addTo(router);
             Registry.Builder expected = Registry.newBuilder().setEnabled(true).setPort(5000);
 
             assertThat(post(cluster, "{'Enabled': true, 'Port': 5000}")).isEqualTo(expected.build());

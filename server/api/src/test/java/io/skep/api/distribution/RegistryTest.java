@@ -3,6 +3,7 @@ package io.skep.api.distribution;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.skep.api.ApiServerTest;
 import io.skep.api.DockerCli;
@@ -10,6 +11,9 @@ import io.skep.api.EngineFixture;
 import io.skep.api.FakeCluster;
 import io.skep.api.FakeNode;
 import io.skep.api.Routes;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
@@ -156,6 +160,22 @@ class RegistryTest {
         docker.ok("buildx", "imagetools", "create", "-t", address + "/shop/web:all", name);
         assertThat(docker.ok("buildx", "imagetools", "inspect", address + "/shop/web:all"))
                 .contains("Digest:    sha256:");
+    }
+
+    /** The fake cluster rejects all node calls, as a real one does for a node whose agent is reconnecting. */
+    @Test
+    void countsItsOwnCopyWithoutANodeCall() throws Exception {
+        String config = upload("counted", "{}");
+        assertThat(putManifest("counted", "1", manifest(config, 2, "")).statusCode())
+                .isEqualTo(201);
+        Router router = new Router();
+        new RegistryAdminEndpoints(new ClusterProvider(node), new EngineProvider(served.engine), node.registryPeers())
+                .addTo(router);
+        Reply.Buffered listing =
+                (Reply.Buffered) router.handle("GET", "/skep/registry", new DefaultHttpHeaders(), ByteString.EMPTY);
+        assertThat(listing.body().toStringUtf8())
+                .contains("\"Managers\":1")
+                .containsPattern("\"counted:1\"[^}]*\"Copies\":1");
     }
 
     @Test

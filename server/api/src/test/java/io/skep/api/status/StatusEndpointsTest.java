@@ -143,4 +143,13 @@ class StatusEndpointsTest {
                         "'winbox','Error':'runs Docker Engine",
                         "'silent49','Error':'is not responding'");
     }
+
+    @Test
+    void aNameMeansTheReadyNodeOfAHostThatJoinedAgain() {
+        addNode("elm", old -> old.getStatusBuilder().setState(NodeStatus.State.DOWN));
+        addNode("elm", rejoined -> rejoined.setId("rejoined"));
+
+        assertThat(get("/skep/why/elm")).contains("'ID':'rejoined'");
+        assertThat(get("/skep/why/elm-id")).contains("'ID':'elm-id'");
+    }
 }

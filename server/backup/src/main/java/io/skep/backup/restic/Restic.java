@@ -4,7 +4,6 @@ import io.skep.certs.PrivateFiles;
 import io.skep.common.JsonTree;
 import io.skep.linux.AtomicFiles;
 import io.skep.wire.BackupRepository;
-import io.skep.wire.BackupSettings;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,7 +130,12 @@ public final class Restic implements AutoCloseable {
         run(OPEN_TIMEOUT, List.of("init"));
     }
 
-    /** Opens the repository, and returns the ID of the key that the password belongs to. */
+    /** Checks that the repository exists and that the password opens it, whoever has locked it. */
+    public void open() throws IOException, InterruptedException {
+        run(OPEN_TIMEOUT, List.of("cat", "config", "--no-lock"));
+    }
+
+    /** Returns the ID of the key that the password belongs to. restic 0.14 needs a lock for that. */
     public String keyId() throws IOException, InterruptedException {
         for (Map<?, ?> key : objects(query(OPEN_TIMEOUT, "key", "list", "--no-lock"))) {
             if (Boolean.TRUE.equals(key.get("current"))) {
@@ -154,25 +157,29 @@ public final class Restic implements AutoCloseable {
                     && host.startsWith(ResticSnapshot.HOST_PREFIX)
                     && each.get("tags") instanceof List<?> tags
                     && !tags.isEmpty()) {
-                snapshots.add(new ResticSnapshot(
+                snapshots.add(ResticSnapshot.of(
                         String.valueOf(each.get("id")),
                         OffsetDateTime.parse(String.valueOf(each.get("time"))).toInstant(),
                         host.substring(ResticSnapshot.HOST_PREFIX.length()),
-                        String.valueOf(tags.getFirst())));
+                        tags.stream().map(String::valueOf).toList()));
             }
         }
-        snapshots.sort(Comparator.comparing(ResticSnapshot::time));
-        return snapshots;
+        return SnapshotOrder.sorted(snapshots);
+    }
+
+    /** Adds the tags that make a new snapshot the latest one. All tags are separated by commas. */
+    public String asLatest(String tags) throws IOException, InterruptedException {
+        return tags + "," + SnapshotOrder.tagsAfter(snapshots());
     }
 
     /**
-     * Backs up a directory, which becomes the only entry of the snapshot's root.
+     * Backs up a directory or file, which becomes the only entry of the snapshot's root.
      *
      * @param flags further flags of {@code restic backup}
      */
-    public Saved backUp(Path source, String clusterId, String tag, Duration timeout, String... flags)
+    public Saved backUp(Path source, String clusterId, String tags, Duration timeout, String... flags)
             throws IOException, InterruptedException {
-        ProcessBuilder command = backupCommand(clusterId, tag)
+        ProcessBuilder command = backupCommand(clusterId, tags)
                 .directory(Objects.requireNonNull(source.getParent()).toFile());
         command.command().addAll(List.of(flags));
         command.command().addAll(List.of("--", String.valueOf(source.getFileName())));
@@ -180,17 +187,17 @@ public final class Restic implements AutoCloseable {
     }
 
     /** Backs up one file. */
-    public Saved backUp(String fileName, byte[] content, String clusterId, String tag)
+    public Saved backUp(String fileName, byte[] content, String clusterId, String tags)
             throws IOException, InterruptedException {
-        ProcessBuilder command = backupCommand(clusterId, tag)
+        ProcessBuilder command = backupCommand(clusterId, tags)
                 .redirectInput(write("input", content).toFile());
         command.command().addAll(List.of("--stdin", "--stdin-filename", fileName));
         return save(command, TRANSFER_TIMEOUT);
     }
 
-    private ProcessBuilder backupCommand(String clusterId, String tag) {
+    private ProcessBuilder backupCommand(String clusterId, String tags) {
         // Without --json, with which restic 0.14 omits the cause of most errors about a file.
-        return command(List.of("backup", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tag));
+        return command(List.of("backup", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tags));
     }
 
     private Saved save(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {
@@ -234,6 +241,15 @@ public final class Restic implements AutoCloseable {
 
     /** Restores and verifies a snapshot in an empty directory, and returns the directory that was backed up. */
     public Path restore(String snapshot, Path target) throws IOException, InterruptedException {
+        Path restored = restoreEntry(snapshot, target);
+        if (!Files.isDirectory(restored, LinkOption.NOFOLLOW_LINKS)) {
+            throw new ResticException("snapshot " + snapshot + " does not contain exactly one directory");
+        }
+        return restored;
+    }
+
+    /** Does the same for a snapshot that may also be of one regular file. */
+    public Path restoreEntry(String snapshot, Path target) throws IOException, InterruptedException {
         List<String> arguments =
                 new ArrayList<>(List.of("restore", snapshot, "--verify", "--target", target.toString()));
         byte[] help = read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX);
@@ -253,8 +269,10 @@ public final class Restic implements AutoCloseable {
         }
         try (Stream<Path> entries = Files.list(target)) {
             List<Path> found = entries.limit(2).toList();
-            if (found.size() != 1 || !Files.isDirectory(found.getFirst(), LinkOption.NOFOLLOW_LINKS)) {
-                throw new ResticException("snapshot " + snapshot + " does not contain exactly one directory");
+            if (found.size() != 1
+                    || !(Files.isDirectory(found.getFirst(), LinkOption.NOFOLLOW_LINKS)
+                            || Files.isRegularFile(found.getFirst(), LinkOption.NOFOLLOW_LINKS))) {
+                throw new ResticException("snapshot " + snapshot + " does not contain exactly one directory or file");
             }
             return found.getFirst();
         }
@@ -265,7 +283,7 @@ public final class Restic implements AutoCloseable {
         return read(QUERY_TIMEOUT, List.of("dump", "--no-lock", snapshot, "/" + fileName), bytesMax);
     }
 
-    /** Removes snapshots. Their data stays until the next {@link #applyRetention}. */
+    /** Removes snapshots. Their data stays until the next {@link #prune}. */
     public void forget(List<String> snapshots) throws IOException, InterruptedException {
         for (int start = 0; start < snapshots.size(); start += IDS_PER_COMMAND) {
             List<String> arguments = new ArrayList<>(List.of("forget"));
@@ -274,19 +292,21 @@ public final class Restic implements AutoCloseable {
         }
     }
 
-    /** Removes the snapshots of one cluster that its policy does not keep, for each tag, and frees their space. */
-    public void applyRetention(String clusterId, BackupSettings policy) throws IOException, InterruptedException {
-        run(
-                TRANSFER_TIMEOUT,
-                List.of(
-                        "forget",
-                        "--prune",
-                        "--host=" + ResticSnapshot.HOST_PREFIX + clusterId,
-                        "--group-by=tags",
-                        "--keep-last=" + policy.getKeepLast(),
-                        "--keep-daily=" + policy.getKeepDaily(),
-                        "--keep-weekly=" + policy.getKeepWeekly(),
-                        "--keep-monthly=" + policy.getKeepMonthly()));
+    /** Frees the space of the data that no snapshot uses. */
+    public void prune() throws IOException, InterruptedException {
+        run(TRANSFER_TIMEOUT, List.of("prune"));
+    }
+
+    /** Checks the structure of the repository, and reads one of several equal parts of its data, counted from 1. */
+    public void check(int part, int parts) throws IOException, InterruptedException {
+        String subset = "--read-data-subset=" + part + "/" + parts;
+        try {
+            // The lock is exclusive, and would fail the backups that start meanwhile.
+            run(TRANSFER_TIMEOUT, List.of("check", subset, "--no-lock"));
+        } catch (ResticException _) {
+            // Without it, a concurrent backup or prune can look like damage.
+            run(TRANSFER_TIMEOUT, List.of("check", subset));
+        }
     }
 
     private void run(Duration timeout, List<String> arguments) throws IOException, InterruptedException {

@@ -9,7 +9,8 @@ import java.nio.file.Path;
  *
  * @param credentials on a tmpfs; holds the credential files of running commands
  * @param cache restic's cache of encrypted metadata
- * @param staging on the data disk; holds the cluster registry's images on their way to or from the repository
+ * @param staging on the data disk; holds the cluster registry's images and the shipped files on their way to or from
+ *     the repository
  */
 public record ResticDirectories(Path credentials, Path cache, Path staging) {
     public static ResticDirectories of(Path dataRoot, Path execRoot) {

@@ -1,14 +1,11 @@
 package io.skep.backup.restic;
 
-import io.skep.common.ControlCharacters;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -17,13 +14,9 @@ import java.util.concurrent.TimeoutException;
 
 /** One run of restic. When {@link #run} returns or throws, the process and its children have ended. */
 final class ResticProcess {
-    private static final int ERROR_LINES_MAX = 4;
-    private static final int ERROR_CHARS_MAX = 250;
     private static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(2);
 
-    private final List<String> secrets;
-    private final Deque<String> errors = new ArrayDeque<>();
-    private boolean onlyVanishedFiles = true;
+    private final ResticErrors errors;
     private int exitCode;
 
     /** Reads restic's standard output to its end. */
@@ -34,7 +27,7 @@ final class ResticProcess {
 
     /** @param secrets texts to remove from error messages */
     ResticProcess(List<String> secrets) {
-        this.secrets = secrets;
+        this.errors = new ResticErrors(secrets);
     }
 
     <T> T run(ProcessBuilder command, Duration timeout, Output<T> output) throws IOException, InterruptedException {
@@ -63,7 +56,7 @@ final class ResticProcess {
             return value;
         } catch (TimeoutException _) {
             throw new ResticException("restic did not finish within " + timeout.toSeconds() + " s"
-                    + (errorText().isEmpty() ? "" : ": " + errorText()));
+                    + (errors.text().isEmpty() ? "" : ": " + errors.text()));
         } catch (ExecutionException e) {
             throw new IOException("failed to read restic's output: " + e.getMessage(), e);
         } finally {
@@ -96,48 +89,22 @@ final class ResticProcess {
     private void readErrors(InputStream in) {
         try (BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8))) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-                addError(line.strip());
+                errors.add(line);
             }
         } catch (IOException _) {
             // The process was killed.
         }
     }
 
-    private synchronized void addError(String line) {
-        if (line.isEmpty() || line.contains("at least one source file could not be read")) {
-            return;
-        }
-        // The second text is for a file that was deleted and created again as another type.
-        onlyVanishedFiles &=
-                line.endsWith(": no such file or directory") || line.contains(" changed type, refusing to archive");
-        String text = line;
-        for (String secret : secrets) {
-            text = text.replace(secret, "(hidden)");
-        }
-        text = ControlCharacters.escape(text.length() > ERROR_CHARS_MAX ? text.substring(0, ERROR_CHARS_MAX) : text);
-        if (errors.size() == ERROR_LINES_MAX) {
-            // The first line usually has the cause, and the last ones have the outcome.
-            String first = errors.removeFirst();
-            errors.removeFirst();
-            errors.addFirst(first);
-        }
-        errors.addLast(text.replaceFirst("^Fatal: ", ""));
-    }
-
     int exitCode() {
         return exitCode;
     }
 
-    /** Whether all errors were about files that were deleted while restic read their directory. */
-    synchronized boolean onlyVanishedFiles() {
-        return onlyVanishedFiles;
+    boolean onlyVanishedFiles() {
+        return errors.onlyVanishedFiles();
     }
 
     ResticException failure() {
-        return new ResticException("restic: " + (errorText().isEmpty() ? "exit code " + exitCode : errorText()));
-    }
-
-    private synchronized String errorText() {
-        return String.join(" ", errors);
+        return errors.failure(exitCode);
     }
 }

@@ -1,7 +1,6 @@
 package io.skep.backup.restic;
 
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -10,18 +9,54 @@ import org.jspecify.annotations.Nullable;
  * One of Skep's snapshots in a repository.
  *
  * @param clusterId the cluster that made it; restic shows it as the host {@code skep-CLUSTER-ID}
+ * @param time by the clock of the node that made it, which may have been wrong
  * @param tag what it contains
+ * @param generation the volume record and the generation of its data, as {@code UID/NUMBER}; empty if unknown
+ * @param number its place in the {@link SnapshotOrder}, or 0
+ * @param afterEpochSecond the latest time among the snapshots without a number that existed before it
  */
-public record ResticSnapshot(String id, Instant time, String clusterId, String tag) {
+public record ResticSnapshot(
+        String id, Instant time, String clusterId, String tag, String generation, long number, long afterEpochSecond) {
     public static final String STATE = "state";
     public static final String REGISTRY = "registry";
+    public static final String FILES = "files";
 
     /** The first pass of a volume backup, which only shortens the final one. It is never restored. */
     public static final String PARTIAL = "partial";
 
     static final String HOST_PREFIX = "skep-";
 
+    private static final String GENERATION = "generation=";
     private static final int SHORT_ID_LENGTH = 8;
+
+    /** Reads restic's tags, of which the first says what the snapshot contains. */
+    static ResticSnapshot of(String id, Instant time, String clusterId, List<String> tags) {
+        return new ResticSnapshot(
+                id,
+                time,
+                clusterId,
+                tags.getFirst(),
+                value(tags, GENERATION),
+                number(tags, SnapshotOrder.NUMBER),
+                number(tags, SnapshotOrder.AFTER));
+    }
+
+    private static String value(List<String> tags, String prefix) {
+        return tags.stream()
+                .filter(tag -> tag.startsWith(prefix))
+                .map(tag -> tag.substring(prefix.length()))
+                .findFirst()
+                .orElse("");
+    }
+
+    private static long number(List<String> tags, String prefix) {
+        String value = value(tags, prefix);
+        return value.matches("[0-9]{1,18}") ? Long.parseLong(value) : 0;
+    }
+
+    public static String generationTag(String uid, long generation) {
+        return GENERATION + uid + "/" + generation;
+    }
 
     public static String volumeTag(String name) {
         return "volume=" + name;
@@ -32,15 +67,19 @@ public record ResticSnapshot(String id, Instant time, String clusterId, String t
     }
 
     /**
-     * Returns the last of some snapshots that is not after a time, compared in whole seconds as listings show them.
+     * Returns the last of some snapshots or, given a time, the one whose time is closest before it. Times are compared
+     * in whole seconds, so each time in a listing selects its snapshot.
      *
      * @param snapshots oldest first
      * @param notAfter null for no limit
      */
     public static Optional<ResticSnapshot> latest(List<ResticSnapshot> snapshots, @Nullable Instant notAfter) {
-        return snapshots.reversed().stream()
-                .filter(snapshot -> notAfter == null
-                        || !snapshot.time().truncatedTo(ChronoUnit.SECONDS).isAfter(notAfter))
-                .findFirst();
+        if (notAfter == null) {
+            return snapshots.reversed().stream().findFirst();
+        }
+        return snapshots.stream()
+                .filter(snapshot -> snapshot.time().getEpochSecond() <= notAfter.getEpochSecond())
+                .reduce((best, next) ->
+                        next.time().getEpochSecond() < best.time().getEpochSecond() ? best : next);
     }
 }

@@ -1,6 +1,7 @@
 package io.skep.backup.run;
 
 import io.skep.backup.state.StateBackup;
+import io.skep.control.model.StackFileTree;
 import io.skep.store.ClusterState;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;
@@ -31,4 +32,10 @@ public interface BackupCluster {
 
     /** Loads the registry images of a state from such a directory; returns the names of those that it lacks. */
     List<String> importRegistry(ClusterState state, Path directory) throws IOException, InterruptedException;
+
+    /** Writes the file trees of a state to a directory; returns those that no manager has. */
+    List<StackFileTree> exportFileTrees(ClusterState state, Path directory) throws IOException;
+
+    /** Loads the file trees of a state from such a directory; returns those that it lacks. */
+    List<StackFileTree> importFileTrees(ClusterState state, Path directory) throws IOException;
 }

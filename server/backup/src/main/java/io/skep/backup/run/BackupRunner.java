@@ -5,11 +5,13 @@ import io.skep.backup.age.AgePassphrase;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
-import io.skep.backup.run.BackupStatus.Step;
+import io.skep.backup.state.StateBackup;
 import io.skep.certs.PrivateFiles;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.StackFileTree;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.linux.AtomicFiles;
 import io.skep.store.ClusterState;
@@ -21,21 +23,27 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs backups on a manager, one step at a time. Each volume's node writes that volume to the repository; this manager
- * writes the cluster registry and the state. A step that fails does not stop the later ones.
+ * Runs single backup steps and restores on a manager. This manager reads and writes the cluster registry, the shipped
+ * files and the state; a volume's data goes directly between its node and the repository.
  */
 public final class BackupRunner {
     /** The file in a state snapshot. */
     public static final String STATE_FILE = "cluster.age";
+
+    static final int STATE_FILE_BYTES_MAX = StateBackup.BYTES_MAX + (1 << 20);
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupRunner.class);
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
@@ -71,55 +79,34 @@ public final class BackupRunner {
         return Lookups.requireCluster(state).getBackups().getSettings();
     }
 
-    /** Runs the given steps. The state is always the one whose registry images were saved just before. */
-    public List<Result> run(List<Step> steps) throws InterruptedException {
-        List<Result> results = new ArrayList<>();
-        for (Step step : steps) {
-            if (step.kind().equals(BackupStatus.VOLUME)) {
-                results.add(backUpVolume(step.volume()));
-            }
-        }
-        ClusterState state = cluster.read();
-        for (Step step : steps) {
-            if (!step.kind().equals(BackupStatus.VOLUME)) {
-                results.add(runHere(step.kind(), state));
-            }
-        }
-        return results;
-    }
-
-    public Result backUpVolume(String name) throws InterruptedException {
-        String step = BackupStatus.VOLUME + " " + name;
-        try {
-            VolumeJob job =
-                    await(name, cluster.execute(UpdateBackups.newBuilder().setBackUpVolume(name)));
-            return logged(new Result(step, job.getSnapshot(), job.getError()));
-        } catch (CommandException e) {
-            if (e.code() == Code.UNAVAILABLE) {
-                throw e;
-            }
-            return logged(new Result(step, "", e.text()));
-        }
-    }
-
     /** Restores a volume on a node, and returns the ended job. */
     public VolumeJob restoreVolume(String name, String nodeId, ResticSnapshot snapshot) throws InterruptedException {
         UpdateBackups.Builder command = UpdateBackups.newBuilder();
         command.getRestoreVolumeBuilder().setVolume(name).setNodeId(nodeId).setSnapshot(snapshot.id());
-        return await(name, cluster.execute(command));
+        String id = cluster.execute(command);
+        return job(await(state -> hasEnded(state, name, id), Duration.ofNanos(Long.MAX_VALUE)), name, id);
     }
 
     /** The leader ends every job in time. The occasional read fails if this manager has stopped or is cut off. */
-    private VolumeJob await(String name, String jobId) throws InterruptedException {
-        Predicate<ClusterState> ended = state -> {
-            VolumeRecord volume = state.volumes().get(name);
-            return volume == null || !volume.getJob().getId().equals(jobId) || !VolumeJobs.isActive(volume);
-        };
-        ClusterState state = cluster.awaitLocalState(ended, READ_PERIOD);
-        while (!ended.test(state)) {
+    ClusterState await(Predicate<ClusterState> condition, Duration limit) throws InterruptedException {
+        long start = System.nanoTime();
+        while (true) {
+            Duration left = limit.minusNanos(System.nanoTime() - start);
+            boolean last = left.compareTo(READ_PERIOD) <= 0;
+            ClusterState state = cluster.awaitLocalState(condition, last ? left : READ_PERIOD);
+            if (last || condition.test(state)) {
+                return state;
+            }
             var _ = cluster.read();
-            state = cluster.awaitLocalState(ended, READ_PERIOD);
         }
+    }
+
+    static boolean hasEnded(ClusterState state, String name, String jobId) {
+        VolumeRecord volume = state.volumes().get(name);
+        return volume == null || !volume.getJob().getId().equals(jobId) || !VolumeJobs.isActive(volume);
+    }
+
+    static VolumeJob job(ClusterState state, String name, String jobId) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null || !volume.getJob().getId().equals(jobId)) {
             throw new CommandException(
@@ -129,16 +116,23 @@ public final class BackupRunner {
         return volume.getJob();
     }
 
-    private Result runHere(String kind, ClusterState state) throws InterruptedException {
+    /** Runs a step that is not a volume's, and records its result. */
+    Result runHere(String kind, ClusterState state) throws InterruptedException {
         BackupSettings settings = settings(state);
         String clusterId = Lookups.requireCluster(state).getId();
         Result result;
         try (Restic restic = new Restic(settings.getRepository(), directories)) {
             String snapshot = switch (kind) {
                 case ResticSnapshot.REGISTRY -> backUpRegistry(restic, state, clusterId);
+                case ResticSnapshot.FILES -> backUpFiles(restic, state, clusterId);
                 case ResticSnapshot.STATE ->
-                    restic.backUp(STATE_FILE, encrypt(state, settings), clusterId, ResticSnapshot.STATE)
+                    restic.backUp(
+                                    STATE_FILE,
+                                    encrypt(state, settings),
+                                    clusterId,
+                                    restic.asLatest(ResticSnapshot.STATE))
                             .snapshot();
+                case BackupStatus.CHECK -> RepositoryCheck.run(restic, state);
                 default -> {
                     removeOld(restic, clusterId, settings);
                     yield "";
@@ -167,23 +161,54 @@ public final class BackupRunner {
             Path layout = staging.resolve(ResticSnapshot.REGISTRY);
             cluster.exportRegistry(state, layout);
             // The blobs are new hard links each time, which changes their ctime.
-            return restic.backUp(layout, clusterId, ResticSnapshot.REGISTRY, Restic.TRANSFER_TIMEOUT, "--ignore-inode")
+            return restic.backUp(
+                            layout,
+                            clusterId,
+                            restic.asLatest(ResticSnapshot.REGISTRY),
+                            Restic.TRANSFER_TIMEOUT,
+                            "--ignore-inode")
                     .snapshot();
+        });
+    }
+
+    /** A lost tree that a deploy cannot upload again, such as an earlier version, must not fail every backup. */
+    private String backUpFiles(Restic restic, ClusterState state, String clusterId)
+            throws IOException, InterruptedException {
+        return withStaging(staging -> {
+            Path trees = staging.resolve(ResticSnapshot.FILES);
+            List<StackFileTree> lost = cluster.exportFileTrees(state, trees).stream()
+                    .filter(StackFileTree.required(state)::contains)
+                    .toList();
+            String snapshot = restic.backUp(
+                            trees,
+                            clusterId,
+                            restic.asLatest(ResticSnapshot.FILES),
+                            Restic.TRANSFER_TIMEOUT,
+                            "--ignore-inode")
+                    .snapshot();
+            if (!lost.isEmpty()) {
+                throw new IOException("no manager has the shipped files of " + StackFileTree.stacks(lost)
+                        + "; run \"skep stack deploy\" again to upload them");
+            }
+            return snapshot;
         });
     }
 
     private void removeOld(Restic restic, String clusterId, BackupSettings settings)
             throws IOException, InterruptedException {
-        List<ResticSnapshot> snapshots = restic.snapshots();
+        Map<Boolean, List<ResticSnapshot>> byPartial = restic.snapshots().stream()
+                .filter(each -> each.clusterId().equals(clusterId))
+                .collect(Collectors.partitioningBy(each -> each.tag().equals(ResticSnapshot.PARTIAL)));
+        List<ResticSnapshot> expired = Retention.expired(byPartial.getOrDefault(false, List.of()), settings);
+        List<ResticSnapshot> removed = new ArrayList<>(expired);
         // A running backup needs its first pass.
         if (cluster.localState().volumes().values().stream().noneMatch(VolumeJobs::isActive)) {
-            restic.forget(snapshots.stream()
-                    .filter(each ->
-                            each.clusterId().equals(clusterId) && each.tag().equals(ResticSnapshot.PARTIAL))
-                    .map(ResticSnapshot::id)
-                    .toList());
+            removed.addAll(byPartial.getOrDefault(true, List.of()));
         }
-        restic.applyRetention(clusterId, settings);
+        restic.forget(removed.stream().map(ResticSnapshot::id).toList());
+        if (!expired.isEmpty()) {
+            restic.prune();
+        }
     }
 
     /** Lists this cluster's snapshots that can be restored, oldest first. */
@@ -201,12 +226,34 @@ public final class BackupRunner {
     /**
      * Finds the latest snapshot with a tag.
      *
+     * @param clusterId the cluster that made it; empty for this one
      * @throws CommandException if there is none, or none that is old enough
      */
-    public ResticSnapshot find(String tag, @Nullable Instant notAfter) throws IOException, InterruptedException {
-        List<ResticSnapshot> all =
-                snapshots().stream().filter(each -> each.tag().equals(tag)).toList();
-        String what = tag.equals(ResticSnapshot.REGISTRY) ? "the registry" : tag.replaceFirst("=", " ");
+    public ResticSnapshot find(String tag, String clusterId, @Nullable Instant notAfter)
+            throws IOException, InterruptedException {
+        ClusterState state = cluster.read();
+        String wanted = clusterId.isEmpty() ? Lookups.requireCluster(state).getId() : clusterId;
+        Map<String, List<ResticSnapshot>> byCluster;
+        try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+            byCluster = restic.snapshots().stream()
+                    .filter(each -> each.tag().equals(tag))
+                    .collect(Collectors.groupingBy(ResticSnapshot::clusterId, TreeMap::new, Collectors.toList()));
+        }
+        List<ResticSnapshot> all = byCluster.getOrDefault(wanted, List.of());
+        String what = switch (tag) {
+            case ResticSnapshot.REGISTRY -> "the registry";
+            case ResticSnapshot.FILES -> "the shipped files";
+            default -> tag.replaceFirst("=", " ");
+        };
+        if (all.isEmpty() && !byCluster.isEmpty() && tag.startsWith(ResticSnapshot.volumeTag(""))) {
+            throw new CommandException(
+                    Code.NOT_FOUND,
+                    (clusterId.isEmpty() ? "this cluster" : "cluster " + clusterId) + " has no backup of " + what
+                            + ", but others do; choose one with "
+                            + byCluster.values().stream()
+                                    .map(BackupRunner::clusterOption)
+                                    .collect(Collectors.joining(" or ")));
+        }
         return ResticSnapshot.latest(all, notAfter)
                 .orElseThrow(() -> new CommandException(
                         Code.NOT_FOUND,
@@ -215,11 +262,26 @@ public final class BackupRunner {
                                 + "; see \"skep backup ls\""));
     }
 
+    /** Describes the snapshots of one cluster, oldest first, as a choice. */
+    static String clusterOption(List<ResticSnapshot> snapshots) {
+        return "--cluster " + snapshots.getLast().clusterId() + " (latest "
+                + snapshots.getLast().time().truncatedTo(ChronoUnit.SECONDS) + ", oldest "
+                + snapshots.getFirst().time().truncatedTo(ChronoUnit.SECONDS) + ")";
+    }
+
     /** Loads the registry's images on this manager, and returns the names of those that the snapshot lacks. */
     public List<String> restoreRegistry(ResticSnapshot snapshot) throws IOException, InterruptedException {
         ClusterState state = cluster.read();
         try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
             return withStaging(staging -> cluster.importRegistry(state, restic.restore(snapshot.id(), staging)));
+        }
+    }
+
+    /** Loads the file trees on this manager, and returns those that the snapshot lacks. */
+    public List<StackFileTree> restoreFiles(ResticSnapshot snapshot) throws IOException, InterruptedException {
+        ClusterState state = cluster.read();
+        try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+            return withStaging(staging -> cluster.importFileTrees(state, restic.restore(snapshot.id(), staging)));
         }
     }
 
@@ -242,11 +304,11 @@ public final class BackupRunner {
         }
     }
 
-    private static Result logged(Result result) {
+    static Result logged(Result result) {
         if (result.error().isEmpty()) {
             LOG.info("backup: {}: done {}", result.step(), result.snapshot());
         } else {
-            LOG.warn("backup: {}: failed: {}", result.step(), result.error());
+            LOG.warn("backup: {}: failed: {}", result.step(), DumpFailure.withoutOutput(result.error()));
         }
         return result;
     }

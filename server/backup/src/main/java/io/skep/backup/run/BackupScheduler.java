@@ -75,11 +75,15 @@ public final class BackupScheduler implements AutoCloseable {
             if (next == null || (complete && start.isBefore(next))) {
                 return;
             }
-            List<Step> steps = status.steps().stream()
-                    .filter(step -> complete || step.failed())
-                    .toList();
-            var _ = new BackupRunner(cluster, directories).run(steps);
-            if (complete) {
+            List<Step> steps = status.dueSteps(complete);
+            BackupRun run = new BackupRun(cluster, directories);
+            // A dump command that hangs must not hold up the next run.
+            Duration limit = complete
+                    ? Duration.ofSeconds(
+                            BackupRunner.settings(cluster.localState()).getIntervalSeconds())
+                    : Duration.ZERO;
+            var _ = run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps), limit);
+            if (complete && !run.isUnfinished()) {
                 var _ = cluster.execute(UpdateBackups.newBuilder().setRunCompleted(Times.of(clock.instant())));
             }
         } catch (InterruptedException _) {

@@ -5,6 +5,8 @@ import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.NodeCondition;
 import io.skep.common.Times;
 import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.DumpFailure;
+import io.skep.control.model.StackFileTree;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.store.ClusterState;
@@ -22,10 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /** What a cluster backs up to its repository, when, and with which results. A pure function of the state and time. */
 public final class BackupStatus {
+    public static final String CHECK = "check";
+
     static final String VOLUME = "volume";
     static final String RETENTION = "retention";
 
     private static final Duration OVERDUE_MARGIN_MIN = Duration.ofMinutes(10);
+    private static final int CHECK_INTERVAL_SECONDS_DEFAULT = 7 * 86_400;
 
     private final ClusterState state;
     private final ClusterBackups backups;
@@ -34,7 +39,7 @@ public final class BackupStatus {
     /**
      * One step of a run.
      *
-     * @param kind "volume", "registry", "state" or "retention"
+     * @param kind "volume", "registry", "files", "state", "retention" or "check"
      * @param volume the volume's name; empty for the other kinds
      * @param error why the last attempt failed; empty if it did not
      */
@@ -46,6 +51,10 @@ public final class BackupStatus {
 
         public boolean failed() {
             return !error.isEmpty();
+        }
+
+        public Step withError(String other) {
+            return new Step(kind, volume, lastSuccess, other, overdue, running);
         }
     }
 
@@ -68,7 +77,7 @@ public final class BackupStatus {
         return Instant.ofEpochSecond((Math.floorDiv(after, interval) + 1) * interval + settings.getOffsetSeconds());
     }
 
-    /** A time from a clock that was far ahead must not postpone backups. */
+    /** A time from a clock that was far ahead must neither postpone backups nor hide that they are overdue. */
     private long pastSeconds(Timestamp time) {
         return Times.of(time).isAfter(now.plus(margin())) ? 0 : time.getSeconds();
     }
@@ -91,9 +100,50 @@ public final class BackupStatus {
         if (state.registryImages().size() > 0) {
             steps.add(step(ResticSnapshot.REGISTRY));
         }
+        if (!StackFileTree.ofSpecs(state).isEmpty()) {
+            steps.add(step(ResticSnapshot.FILES));
+        }
         steps.add(step(ResticSnapshot.STATE));
         steps.add(step(RETENTION));
+        if (checkIntervalSeconds(backups.getSettings()) > 0 || backups.containsSteps(CHECK)) {
+            steps.add(step(CHECK));
+        }
         return steps;
+    }
+
+    /** Returns the names of the volumes among some steps. */
+    public static List<String> volumes(List<Step> steps) {
+        return steps.stream().map(Step::volume).filter(name -> !name.isEmpty()).toList();
+    }
+
+    /** Returns the kinds of the other steps. */
+    public static List<String> kinds(List<Step> steps) {
+        return steps.stream()
+                .map(Step::kind)
+                .filter(kind -> !kind.equals(VOLUME))
+                .toList();
+    }
+
+    public static int checkIntervalSeconds(BackupSettings settings) {
+        return settings.hasCheckIntervalSeconds() ? settings.getCheckIntervalSeconds() : CHECK_INTERVAL_SECONDS_DEFAULT;
+    }
+
+    /** Returns the steps of a scheduled run or, in between, those to repeat. A check reads too much for the latter. */
+    List<Step> dueSteps(boolean complete) {
+        return steps().stream()
+                .filter(step -> step.kind().equals(CHECK) ? complete && isDue(step) : complete || step.failed())
+                .toList();
+    }
+
+    private boolean isDue(Step check) {
+        long interval = checkIntervalSeconds(backups.getSettings());
+        Instant success = check.lastSuccess();
+        // The nearest run counts, because a check ends later than its run starts.
+        long slack = backups.getSettings().getIntervalSeconds() / 2;
+        return interval > 0
+                && (check.failed()
+                        || success == null
+                        || pastSeconds(Times.of(success)) + interval - slack <= now.getEpochSecond());
     }
 
     private Step step(VolumeRecord volume) {
@@ -104,32 +154,39 @@ public final class BackupStatus {
                 volume.getName(),
                 success,
                 volume.getBackupError(),
-                isOverdue(success != null ? success : Times.of(volume.getMeta().getCreatedAt())),
+                isOverdue(success != null ? success : Times.of(volume.getMeta().getCreatedAt()), 0),
                 VolumeJobs.isActive(volume));
     }
 
     private Step step(String kind) {
         BackupOutcome outcome = backups.getStepsOrDefault(kind, BackupOutcome.getDefaultInstance());
         Instant success = outcome.hasSucceededAt() ? Times.of(outcome.getSucceededAt()) : null;
-        // A registry that has just got its first image has missed no run.
-        Instant last = success == null && kind.equals(ResticSnapshot.REGISTRY)
-                ? Times.of(backups.getLastRun())
-                : success == null ? Instant.EPOCH : success;
-        return new Step(kind, "", success, outcome.getError(), !kind.equals(RETENTION) && isOverdue(last), false);
+        // A cluster that has just got its first image or file tree, or a version with checks, has missed no run.
+        Instant last = success != null
+                ? success
+                : kind.equals(ResticSnapshot.STATE) ? Instant.EPOCH : Times.of(backups.getLastRun());
+        long checkInterval = checkIntervalSeconds(backups.getSettings());
+        boolean overdue = switch (kind) {
+            case RETENTION -> false;
+            case CHECK -> checkInterval > 0 && isOverdue(last, checkInterval);
+            default -> isOverdue(last, 0);
+        };
+        return new Step(kind, "", success, outcome.getError(), overdue, false);
     }
 
-    private boolean isOverdue(Instant last) {
+    private boolean isOverdue(Instant last, long extraSeconds) {
         long interval = backups.getSettings().getIntervalSeconds();
-        long start = Math.max(last.getEpochSecond(), backups.getSince().getSeconds());
+        long start = Math.max(pastSeconds(Times.of(last)), pastSeconds(backups.getSince()));
         return interval > 0
-                && now.isAfter(Instant.ofEpochSecond(start + interval).plus(margin()));
+                && now.isAfter(
+                        Instant.ofEpochSecond(start + interval + extraSeconds).plus(margin()));
     }
 
-    /** Returns a condition for each step that failed or is overdue. */
+    /** Returns a condition for each step that failed or is overdue. Everybody who sees the volume may read it. */
     public List<NodeCondition> conditions() {
         return steps().stream()
                 .filter(step -> step.failed() || step.overdue())
-                .map(BackupStatus::condition)
+                .map(step -> condition(step.withError(DumpFailure.withoutOutput(step.error()))))
                 .toList();
     }
 
@@ -137,7 +194,9 @@ public final class BackupStatus {
     public static NodeCondition condition(Step step) {
         String what = switch (step.kind()) {
             case VOLUME -> "the backup of volume " + step.volume();
+            case CHECK -> "the check of the backup repository";
             case RETENTION -> "the removal of old backups";
+            case ResticSnapshot.FILES -> "the backup of the stacks' shipped files";
             default -> "the backup of the cluster " + step.kind();
         };
         Instant success = step.lastSuccess();
@@ -151,7 +210,7 @@ public final class BackupStatus {
                                 : "; it last succeeded at " + Instant.ofEpochSecond(success.getEpochSecond())),
                 "remove the cause, and run it again\n"
                         + (step.volume().isEmpty()
-                                ? "skep backup run"
+                                ? "skep backup " + (step.kind().equals(CHECK) ? CHECK : "run")
                                 : "skep backup run " + DisplayFormat.shellQuote(step.volume())));
     }
 }

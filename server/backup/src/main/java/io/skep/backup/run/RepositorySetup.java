@@ -3,14 +3,17 @@ package io.skep.backup.run;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticException;
+import io.skep.backup.restic.ResticLocation;
 import io.skep.backup.restic.ResticSnapshot;
-import io.skep.backup.state.StateBackup;
 import io.skep.wire.BackupRepository;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The uses of a repository that take the administrator's password: preparing it, and reading a cluster's state. */
@@ -19,6 +22,13 @@ public final class RepositorySetup {
 
     private final ResticDirectories directories;
 
+    /**
+     * A repository that is ready for backups.
+     *
+     * @param forNodes with the nodes' key instead of the administrator's
+     */
+    public record Prepared(BackupRepository forNodes, boolean created) {}
+
     public RepositorySetup(ResticDirectories directories) {
         this.directories = directories;
     }
@@ -26,23 +36,30 @@ public final class RepositorySetup {
     /**
      * Opens a repository, or creates it, and makes sure that it has a restic key for the nodes.
      *
-     * @param nodePassword the password of the nodes' key so far, or empty
-     * @return the repository with the nodes' key instead of the administrator's
+     * @param before the repository with the nodes' key so far, or an empty one
      */
-    public BackupRepository prepare(BackupRepository repository, String nodePassword)
+    public Prepared prepare(BackupRepository repository, BackupRepository before)
             throws IOException, InterruptedException {
         try (Restic restic = new Restic(repository, directories)) {
+            boolean created = false;
             try {
-                var _ = restic.keyId();
+                restic.open();
             } catch (ResticException e) {
                 if (!e.isRepositoryMissing()) {
                     throw e;
                 }
                 restic.init();
+                created = true;
             }
-            if (!nodePassword.isEmpty()) {
-                try {
-                    return withKey(repository, nodePassword);
+            if (!created && !before.getPassword().isEmpty()) {
+                // This takes no lock, so a restore works despite the lock of a manager that was lost while it pruned.
+                BackupRepository same = repository.toBuilder()
+                        .setPassword(before.getPassword())
+                        .setKeyId(before.getKeyId())
+                        .build();
+                try (Restic forNodes = new Restic(same, directories)) {
+                    forNodes.open();
+                    return new Prepared(same, false);
                 } catch (ResticException e) {
                     if (!e.isWrongPassword()) {
                         throw e;
@@ -53,8 +70,17 @@ public final class RepositorySetup {
             new SecureRandom().nextBytes(random);
             String password = HexFormat.of().formatHex(random);
             restic.addKey(password);
-            return withKey(repository, password);
+            return new Prepared(withKey(repository, password), created);
         }
+    }
+
+    /** Whether a repository is a directory on the file system that has this node's volumes. */
+    public boolean isOnDataDisk(BackupRepository repository) throws IOException {
+        // restic has created its cache in the data root by now.
+        return ResticLocation.isDirectory(repository.getLocation())
+                && Files.exists(directories.cache())
+                && Files.getAttribute(Path.of(repository.getLocation()), "unix:dev")
+                        .equals(Files.getAttribute(directories.cache(), "unix:dev"));
     }
 
     private BackupRepository withKey(BackupRepository repository, String password)
@@ -81,14 +107,18 @@ public final class RepositorySetup {
             List<String> clusters =
                     states.stream().map(ResticSnapshot::clusterId).distinct().toList();
             if (clusters.size() > 1) {
-                throw new IOException("the repository holds several clusters; choose one with --cluster: "
-                        + String.join(", ", clusters));
+                throw new IOException("the repository holds several clusters; choose one with "
+                        + clusters.stream()
+                                .map(id -> BackupRunner.clusterOption(states.stream()
+                                        .filter(each -> each.clusterId().equals(id))
+                                        .toList()))
+                                .collect(Collectors.joining(" or ")));
             }
             ResticSnapshot snapshot = ResticSnapshot.latest(states, notAfter)
                     .orElseThrow(() -> new IOException("the repository has no backup of "
                             + (clusterId.isEmpty() ? "a cluster state" : "cluster " + clusterId)
                             + (states.isEmpty() ? "" : " from " + notAfter + " or earlier")));
-            return restic.dump(snapshot.id(), BackupRunner.STATE_FILE, StateBackup.BYTES_MAX + (1 << 20));
+            return restic.dump(snapshot.id(), BackupRunner.STATE_FILE, BackupRunner.STATE_FILE_BYTES_MAX);
         }
     }
 }

@@ -3,6 +3,8 @@ package io.skep.backup.state;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.Times;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.volume.RestoredVolumes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
@@ -12,7 +14,6 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RootCA;
-import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -58,6 +59,7 @@ public final class RestoredCluster {
                 worker.getDescriptionBuilder().clearConditions();
             }
             if (isAwaited(node, workerTimeout)) {
+                worker.setVolumesUnreported(NodeCapabilities.isSkep(node));
                 worker.getStatusBuilder()
                         .setState(NodeStatus.State.UNKNOWN)
                         .setMessage("not reconnected since the restore");
@@ -66,20 +68,16 @@ public final class RestoredCluster {
             }
             transaction.put(Kind.NODE, worker.build());
         }
-        backup.state().volumes().values().forEach(volume -> transaction.put(Kind.VOLUME, withoutOperations(volume)));
+        backup.state()
+                .volumes()
+                .values()
+                .forEach(volume -> transaction.put(Kind.VOLUME, RestoredVolumes.restore(volume, lost)));
         Cluster.Builder cluster = backup.cluster().toBuilder().setReconnectUntil(Times.of(now.plus(workerTimeout)));
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));
         }
         transaction.put(Kind.CLUSTER, cluster.build());
         return transaction.commit();
-    }
-
-    /** A move, restore or deletion that was pending in the backup could now destroy newer data on a surviving node. */
-    private static VolumeRecord withoutOperations(VolumeRecord volume) {
-        VolumeRecord.Builder idle = volume.toBuilder().clearMove().clearJob().clearHold();
-        idle.getStaleCopiesBuilderList().forEach(copy -> copy.clearExpiresAt().clearDeleting());
-        return idle.build();
     }
 
     /** Whether a node of the backup keeps its tasks while the new manager waits for it. */

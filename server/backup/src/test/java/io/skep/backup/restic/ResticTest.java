@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.wire.BackupRepository;
-import io.skep.wire.BackupSettings;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -99,12 +98,14 @@ final class ResticTest {
             String host = "[127.0.0.1]:" + port + " ";
             RepositorySetup setup = new RepositorySetup(directories());
             sftp.setSshKnownHosts(host + Files.readString(root.resolve("client.pub")));
-            assertThatThrownBy(() -> setup.prepare(sftp.build(), "")).isInstanceOf(ResticException.class);
+            assertThatThrownBy(() -> setup.prepare(sftp.build(), BackupRepository.getDefaultInstance()))
+                    .isInstanceOf(ResticException.class);
             assertThat(root.resolve("repository")).doesNotExist();
 
             sftp.setSshKnownHosts(host + Files.readString(root.resolve("host.pub")));
             ResticLocation.validate(sftp.build());
-            BackupRepository forNodes = setup.prepare(sftp.build(), "");
+            BackupRepository forNodes = setup.prepare(sftp.build(), BackupRepository.getDefaultInstance())
+                    .forNodes();
             assertThat(forNodes.getPassword()).isNotEqualTo(PASSWORD);
             roundTrip(forNodes);
             assertThat(directories().credentials()).isEmptyDirectory();
@@ -118,15 +119,17 @@ final class ResticTest {
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x---"));
         try (Restic restic = new Restic(repository, directories())) {
             Files.writeString(data.resolve("file"), "old");
-            restic.backUp(data, "one", "volume=a", TIMEOUT);
-            restic.backUp(data, "two", "volume=a", TIMEOUT);
+            String ahead = restic.backUp(data, "one", "volume=a", TIMEOUT, "--time", "2099-01-01 00:00:00")
+                    .snapshot();
             Files.writeString(data.resolve("file"), "newer");
-            String newest = restic.backUp(data, "one", "volume=a", TIMEOUT).snapshot();
+            String newest = restic.backUp(data, "one", restic.asLatest("volume=a"), TIMEOUT)
+                    .snapshot();
+            assertThat(restic.snapshots()).extracting(ResticSnapshot::shortId).containsExactly(ahead, newest);
 
-            restic.applyRetention(
-                    "one", BackupSettings.newBuilder().setKeepLast(1).build());
+            restic.forget(List.of(ahead));
+            restic.prune();
 
-            assertThat(restic.snapshots()).extracting(ResticSnapshot::clusterId).containsExactly("two", "one");
+            assertThat(restic.snapshots()).extracting(ResticSnapshot::tag).containsExactly("volume=a");
             Path restored = restic.restore(newest, root.resolve("restored"));
             assertThat(restored.resolve("file")).hasContent("newer");
             assertThat(Files.getPosixFilePermissions(restored)).isEqualTo(Files.getPosixFilePermissions(data));
@@ -135,7 +138,10 @@ final class ResticTest {
 
     private BackupRepository localRepository() throws Exception {
         return new RepositorySetup(directories())
-                .prepare(repository(root.resolve("repository").toString()).build(), "");
+                .prepare(
+                        repository(root.resolve("repository").toString()).build(),
+                        BackupRepository.getDefaultInstance())
+                .forNodes();
     }
 
     /** The cause also tells a file that vanished just before it was opened from one that is missing in the backup. */
@@ -166,7 +172,8 @@ final class ResticTest {
         Path pipe = root.resolve("pipe");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();
-        try (Restic restic = new Restic(localRepository(), directories())) {
+        BackupRepository local = localRepository();
+        try (Restic restic = new Restic(local, directories())) {
             String snapshot = restic.backUp(data, "one", "volume=a", TIMEOUT).snapshot();
             // It locks the repository, and then waits for the new password.
             ProcessBuilder command = new ProcessBuilder(
@@ -181,6 +188,9 @@ final class ResticTest {
             try (var _ = Files.newOutputStream(pipe)) {
                 assertThat(root.resolve("repository/locks")).isNotEmptyDirectory();
 
+                assertThat(new RepositorySetup(directories())
+                                .prepare(repository(local.getLocation()).build(), local))
+                        .isEqualTo(new RepositorySetup.Prepared(local, false));
                 assertThat(restic.restore(snapshot, root.resolve("restored")).resolve("db"))
                         .hasContent("rows");
             } finally {

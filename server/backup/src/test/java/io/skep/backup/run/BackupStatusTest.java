@@ -66,6 +66,36 @@ final class BackupStatusTest {
     }
 
     @Test
+    void aSuccessInTheFutureDoesNotHideThatAStepIsOverdue() {
+        volume.getLastBackupBuilder().setAt(Times.of(Instant.parse("2040-01-01T00:00:00Z")));
+        assertThat(at("03T01").conditions()).extracting(NodeCondition::subject).contains("volume data");
+    }
+
+    @Test
+    void aConditionOmitsTheOutputOfADumpCommand() {
+        volume.setBackupError("node pi: the dump command in container db.1.abc exited with 3: password hunter2");
+        assertThat(at("01T13").conditions())
+                .extracting(NodeCondition::message)
+                .containsExactly("the backup of volume data failed: node pi: the dump command in container db.1.abc"
+                        + " exited with 3; it has never succeeded");
+    }
+
+    @Test
+    void theCheckFollowsOneRunAWeekAndIsNotRepeatedHourly() {
+        assertThat(BackupStatus.kinds(at("02T03").dueSteps(true))).containsExactly("state", "retention", "check");
+        BackupOutcome.Builder check = BackupOutcome.newBuilder().setSucceededAt(Times.of(march("02T04")));
+        backups.putSteps("check", check.build());
+        assertThat(BackupStatus.kinds(at("08T03").dueSteps(true))).doesNotContain("check");
+        assertThat(BackupStatus.kinds(at("09T03").dueSteps(true))).contains("check");
+        assertThat(at("11T03").conditions()).extracting(NodeCondition::subject).contains("check");
+
+        backups.putSteps("check", check.setError("damaged").build());
+        assertThat(at("03T00").dueSteps(false)).isEmpty();
+        assertThat(BackupStatus.kinds(at("03T03").dueSteps(true))).contains("check");
+        assertThat(at("03T00").conditions().getLast().text()).contains("damaged", "skep backup check");
+    }
+
+    @Test
     void aFailureIsAConditionAtOnce() {
         volume.setBackupError("node pi is down").getLastBackupBuilder().setAt(Times.of(march("02T03")));
         assertThat(at("02T04").conditions())

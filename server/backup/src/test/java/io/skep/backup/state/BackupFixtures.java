@@ -20,9 +20,9 @@ import io.skep.wire.TaskState;
 import java.time.Instant;
 
 /** A small cluster: the manager oak, the worker pi with one task, and a secret. */
-final class BackupFixtures {
+public final class BackupFixtures {
     static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
-    static final ClusterState STATE = state();
+    public static final ClusterState STATE = state();
 
     private BackupFixtures() {}
 

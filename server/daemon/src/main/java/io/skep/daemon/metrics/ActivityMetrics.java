@@ -19,6 +19,7 @@ final class ActivityMetrics implements Timings.Listener {
     private final Map<Operation, Map<String, LatencyHistogram>> histograms = new EnumMap<>(Operation.class);
 
     private final LongAdder events = new LongAdder();
+    private final LongAdder oomKills = new LongAdder();
 
     ActivityMetrics(MetricSources sources) {
         for (Operation operation : Operation.values()) {
@@ -28,7 +29,12 @@ final class ActivityMetrics implements Timings.Listener {
         Engine engine = sources.engine();
         if (engine != null) {
             engine.timings().listen(this);
-            var _ = engine.events().listen(_ -> events.increment());
+            var _ = engine.events().listen(event -> {
+                events.increment();
+                if (event.action().equals("oom")) {
+                    oomKills.increment();
+                }
+            });
         }
     }
 
@@ -65,6 +71,8 @@ final class ActivityMetrics implements Timings.Listener {
         out.counter("engine_daemon_health_checks_failed_total", "Failed health checks")
                 .add((double) failed);
         out.counter("engine_daemon_events_total", "Engine events").add(events.doubleValue());
+        out.counter("skep_host_container_oom_kills_total", "Containers that ended after an OOM kill")
+                .add(oomKills.doubleValue());
 
         out.histogram("skep_api_request_duration_seconds", "Time from an API request until its response begins");
         byDetail(Operation.API_REQUEST).forEach((route, histogram) -> {

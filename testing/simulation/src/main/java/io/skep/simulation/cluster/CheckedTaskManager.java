@@ -3,6 +3,7 @@ package io.skep.simulation.cluster;
 import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.exec.NetworkAttacher;
 import io.skep.agent.exec.NodeAddresses;
+import io.skep.agent.exec.RuntimeOutage;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckedTaskManager implements InspectableTaskRunner {
     static final String RULE = "agent task lifecycle";
+    private static final String OUTAGE_RULE = "runtime outage";
 
     private final SimulatedCluster world;
     private final SimulatedEngine engine;
@@ -58,6 +60,9 @@ final class CheckedTaskManager implements InspectableTaskRunner {
     private final Map<String, Task> assigned = new HashMap<>();
     private final Set<String> dependencies = new HashSet<>();
     private @Nullable ClusterNetworkConfig networking;
+    private final Set<String> abandoned = new HashSet<>();
+    private Consumer<RuntimeOutage> outageListener = _ -> {};
+    private @Nullable ScheduledExecutorService serial;
 
     /**
      * Creates the task manager.
@@ -95,6 +100,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
 
     @Override
     public void start(ScheduledExecutorService serial) {
+        this.serial = serial;
         manager.start(serial);
         if (world.plan().hasSharedVolumes()) {
             leases.keepRenewing();
@@ -181,6 +187,48 @@ final class CheckedTaskManager implements InspectableTaskRunner {
         // Containers go on without their daemon.
     }
 
+    /** Tells the task manager that the runtime hangs, and checks that it ends every task that has no process. */
+    void reportOutage() {
+        List<String> dead = engine.ids().stream()
+                .map(id -> Objects.requireNonNull(engine.container(id)))
+                .filter(container ->
+                        container.exitCode != null && container.task.getSpec().hasContainer())
+                .map(container -> container.task.getId())
+                .toList();
+        outageListener.accept(new RuntimeOutage() {
+            @Override
+            public String reason() {
+                return "the runtime hangs";
+            }
+
+            @Override
+            public boolean abandon(Task task) {
+                if (runs(task.getId())) {
+                    return false;
+                }
+                abandoned.add(task.getId());
+                return true;
+            }
+        });
+        Objects.requireNonNull(serial).execute(() -> {
+            for (String id : dead) {
+                TaskStatus status = engine.stored.get(id);
+                if (status != null && status.getStateValue() <= TaskState.RUNNING_VALUE) {
+                    throw world.verdict()
+                            .violation(
+                                    OUTAGE_RULE,
+                                    process.host() + " has task " + id + " as " + status.getState()
+                                            + ", but its container is gone");
+                }
+            }
+        });
+    }
+
+    private boolean runs(String taskId) {
+        Container container = engine.container(taskId);
+        return container != null && container.isRunning();
+    }
+
     /** Fails unless a task's new status is true. */
     private void check(String taskId, TaskStatus status) {
         TaskStatus before = engine.stored.put(taskId, status);
@@ -192,7 +240,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
                 before.getStateValue() < status.getStateValue() && before.getStateValue() <= TaskState.RUNNING_VALUE,
                 says + " after " + before.getState());
         Container container = engine.container(taskId);
-        boolean runs = container != null && container.isRunning();
+        boolean runs = runs(taskId);
         SimulatedController controller = controllers.get(taskId);
         Task task = assigned.get(taskId);
         if (task != null && status.getErr().endsWith("was not sent to this node")) {
@@ -203,7 +251,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
             require(!runs, says + ", but it is running");
             return;
         }
-        boolean failed = controller != null && controller.hasFailed();
+        boolean failed = abandoned.contains(taskId) || (controller != null && controller.hasFailed());
         require(
                 switch (status.getState()) {
                     case READY -> container != null;
@@ -251,6 +299,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
             require(engine.container(taskId) == null, "forgets task " + taskId + " and leaves its container");
             engine.stored.remove(taskId);
             controllers.remove(taskId);
+            abandoned.remove(taskId);
             store.remove(taskId);
         }
 
@@ -274,6 +323,11 @@ final class CheckedTaskManager implements InspectableTaskRunner {
         @Override
         public List<PluginDescription> drivers() {
             return List.of();
+        }
+
+        @Override
+        public void setOutageListener(Consumer<RuntimeOutage> listener) {
+            outageListener = listener;
         }
 
         @Override

@@ -167,6 +167,16 @@ final class FaultInjector {
                 log(action, "on " + other);
                 other.killContainer(random);
             }
+            case HANG_RUNTIME -> {
+                long nanos = duration + UNTIL_DOWN_NANOS;
+                log(action, "on " + other + " for " + seconds(nanos));
+                other.host.runtimeHangs = true;
+                for (int left = random.nextInt(4); left > 0; left--) {
+                    later(random.nextLong(nanos), () -> other.killContainer(random));
+                }
+                later(random.nextLong(SECOND, UNTIL_DOWN_NANOS), () -> probeRuntime(other));
+                later(nanos, other::resumeRuntime);
+            }
             case LOSE_REPORT -> {
                 int count = 1 + random.nextInt(5);
                 log(action, "report " + count + " of " + other);
@@ -190,17 +200,34 @@ final class FaultInjector {
                 for (SimulatedNode each : nodes) {
                     SimulatedNode.ManagerProcess manager = each.manager();
                     if (manager != null && manager.consensus == world.quorum().leader()) {
-                        log(action, each + " by " + error / SECOND + " s for " + seconds(duration));
-                        each.host.wallOffsetNanos += error;
-                        later(duration, () -> each.host.wallOffsetNanos -= error);
+                        setClockOff(action, each, error, duration);
                     }
                 }
             }
+            case WRONG_NODE_CLOCK ->
+                setClockOff(action, hit, CLOCK_ERRORS[random.nextInt(CLOCK_ERRORS.length)], duration);
             case ROTATE_KEYS -> {
                 log(action, "all clocks advance by " + KeyRules.ROTATION_PERIOD.toHours() + " h");
                 nodes.forEach(each -> each.host.wallOffsetNanos += KeyRules.ROTATION_PERIOD.toNanos());
             }
             default -> throw new IllegalArgumentException(action.kind() + " is not a fault");
+        }
+    }
+
+    private void setClockOff(Action action, SimulatedNode machine, long error, long nanos) {
+        log(action, machine + " by " + error / SECOND + " s for " + seconds(nanos));
+        machine.host.wallOffsetNanos += error;
+        if (error > SECOND * 86_400) {
+            world.invariants().clocks().onClockAhead(machine.name());
+        }
+        // Also after the other faults have ended: the only manager would believe its clock after some minutes.
+        world.time().afterNanos(nanos, () -> machine.host.wallOffsetNanos -= error);
+    }
+
+    private void probeRuntime(SimulatedNode machine) {
+        if (machine.host.runtimeHangs) {
+            machine.reportOutage();
+            later(5 * SECOND, () -> probeRuntime(machine));
         }
     }
 

@@ -159,7 +159,7 @@ final class LeakCheck {
         });
         ClusterState state = withoutAutomaticRebalance(part.store.state(), part.process.instant());
         for (ControlLoop loop : loops) {
-            Instant now = part.process.instant();
+            Instant now = part.plane.clock().instant();
             ControlLoop fresh = new ControlLoop(state, now, new SimulatedIds(new Random(1)), part.consensus::members);
             Map<String, List<String>> expected = memory(fresh);
             Map<String, List<String>> found = memory(loop);

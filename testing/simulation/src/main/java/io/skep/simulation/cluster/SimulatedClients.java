@@ -194,7 +194,8 @@ final class SimulatedClients {
             return;
         }
         for (Service job : SpecGenerator.sorted(manager.store.state(), Kind.SERVICE)) {
-            if (ScheduleRules.isFiring(job) && ScheduleRules.hasCaughtUp(job, manager.process.instant())) {
+            if (ScheduleRules.isFiring(job)
+                    && ScheduleRules.hasCaughtUp(job, manager.plane.clock().instant())) {
                 Command.Builder command = update(
                         job,
                         spec -> spec.getAnnotationsBuilder().putLabels(StartWorkload.SCHEDULE, StartWorkload.DORMANT));

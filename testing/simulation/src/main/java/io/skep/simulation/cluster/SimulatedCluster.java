@@ -374,6 +374,7 @@ public final class SimulatedCluster {
         for (SimulatedNode board : nodes) {
             board.host.diskDelayNanos = 0;
             board.host.reportsUntilLoss = 0;
+            board.resumeRuntime();
             board.resume();
             Node node = board.nodeId == null ? null : invariants.state().nodes().get(board.nodeId);
             if (losesOne
@@ -416,6 +417,9 @@ public final class SimulatedCluster {
                     } else if (Math.floorMod(plan().seed(), 8) == 6 && verdict.first() == null) {
                         new PendingReasonProbe(this, operators).run();
                         checkLeaderIdle();
+                    }
+                    if (plan.hasVolumes() && mix.taskManagers && verdict.first() == null) {
+                        StateRestoreCheck.run(this, random("restore"));
                     }
                     if (gossip != null) {
                         gossip.check();

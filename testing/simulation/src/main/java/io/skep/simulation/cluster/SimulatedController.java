@@ -68,7 +68,9 @@ final class SimulatedController implements TaskController {
                     .afterNanos(
                             1_000_000L * (1 + random.nextInt(bound)),
                             () -> process.run(() -> {
-                                if (!cancelled) {
+                                if (!cancelled && process.host().runtimeHangs) {
+                                    later(POLL_MILLIS, what);
+                                } else if (!cancelled) {
                                     what.run();
                                 }
                             }));
@@ -148,7 +150,9 @@ final class SimulatedController implements TaskController {
         require(last == null || last.cancelled || last.ended.isDone(), "has two concurrent operations");
         Work work = new Work();
         last = work;
-        if (hasTrouble()) {
+        if (process.host().runtimeHangs) {
+            work.later(POLL_MILLIS, () -> operation.accept(work));
+        } else if (hasTrouble()) {
             work.later(
                     100,
                     () -> work.fail(
@@ -262,7 +266,14 @@ final class SimulatedController implements TaskController {
             } else if (container.exitCode != null) {
                 work.endAs(container.exitCode);
             } else {
-                container.waiter = () -> process.run(() -> work.endAs(Objects.requireNonNull(container.exitCode)));
+                container.waiter = () -> process.run(() -> {
+                    Runnable report = () -> work.endAs(Objects.requireNonNull(container.exitCode));
+                    if (process.host().runtimeHangs) {
+                        work.later(POLL_MILLIS, report);
+                    } else {
+                        report.run();
+                    }
+                });
             }
         });
     }

@@ -8,6 +8,7 @@ import io.skep.agent.transport.KnownManagers;
 import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.swarm.NodeIdentity;
+import io.skep.common.NodeCondition;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ControlPlane;
@@ -31,6 +32,7 @@ import io.skep.store.Store;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.EngineDescription;
 import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Peer;
@@ -81,6 +83,8 @@ final class SimulatedNode {
 
     /** True while it is off, or its daemon is. */
     private boolean down;
+
+    private boolean outageReported;
 
     /** True when it will not come back. */
     boolean lost;
@@ -427,6 +431,12 @@ final class SimulatedNode {
         return NodeDescription.newBuilder()
                 .setHostname(name())
                 .setFeatureLevel(FeatureLevel.CURRENT)
+                .addAllConditions(
+                        outageReported
+                                ? List.of(NodeConditionReport.newBuilder()
+                                        .setType(NodeCondition.Type.RUNTIME_UNAVAILABLE.id())
+                                        .build())
+                                : List.of())
                 .setPlatform(Platform.newBuilder().setOs("linux").setArchitecture(architecture))
                 .setResources(Resources.newBuilder().setNanoCpus(4_000_000_000L).setMemoryBytes(8L << 30))
                 .setEngine(EngineDescription.newBuilder()
@@ -496,6 +506,9 @@ final class SimulatedNode {
         ManagerProcess made = new ManagerProcess(self, log);
         manager = made;
         boolean member = log.members().stream().anyMatch(each -> each.voter() && each.disk() == log);
+        if (member && log.members().stream().filter(each -> each.voter()).count() == 1) {
+            world.invariants().clocks().onOnlyManagerStart(made.process.instant());
+        }
         List<String> others = known.all().stream()
                 .map(Peer::getAddr)
                 .filter(address -> !address.equals(managerAddress()))
@@ -570,6 +583,27 @@ final class SimulatedNode {
         if (container != null) {
             container.exit(chance.nextInt(4) == 0 ? 0 : SimulatedEngine.KILLED);
         }
+    }
+
+    /** Its probe has found that the container runtime hangs. */
+    void reportOutage() {
+        outageReported = true;
+        AgentProcess daemon = agent;
+        if (daemon != null && daemon.runner instanceof CheckedTaskManager tasks) {
+            daemon.process.run(() -> {
+                daemon.core.refreshDescription();
+                tasks.reportOutage();
+            });
+        }
+    }
+
+    void resumeRuntime() {
+        host.runtimeHangs = false;
+        AgentProcess daemon = agent;
+        if (outageReported && daemon != null) {
+            daemon.process.run(daemon.core::refreshDescription);
+        }
+        outageReported = false;
     }
 
     /** Deletes the real files that it has. */

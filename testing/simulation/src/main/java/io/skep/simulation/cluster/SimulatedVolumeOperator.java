@@ -5,15 +5,18 @@ import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeMark;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeProgress;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import io.skep.wire.VolumeReport.State;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Carries out a node's volume operations on {@link SimulatedVolumes}. A source sends its last pass when the leader says
@@ -49,6 +52,14 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                                 "operation " + operation.getKindCase() + " is not simulated");
                 });
         return run;
+    }
+
+    @Override
+    public List<VolumeMark> marks() {
+        return world.nodes().stream()
+                .filter(node -> node.host.equals(process.host()))
+                .flatMap(node -> node.nodeId == null ? Stream.empty() : volumes.marks(node.nodeId).stream())
+                .toList();
     }
 
     private final class Run implements Execution {
@@ -153,6 +164,11 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                 fail("the volume is in use", true);
             } else {
                 data.forEach((name, lastWrite) -> volumes.install(operation.getNodeId(), name, lastWrite));
+                for (VolumeClaim claim : operation.getVolumesList()) {
+                    SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), claim.getName());
+                    copy.uid = claim.getUid();
+                    copy.generation = claim.getGeneration();
+                }
                 later(() -> report(State.SUCCEEDED));
             }
         }

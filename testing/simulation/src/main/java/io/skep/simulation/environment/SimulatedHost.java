@@ -21,6 +21,9 @@ public final class SimulatedHost {
     /** What each write to its disk takes longer than usual. */
     public long diskDelayNanos;
 
+    /** True while its container runtime runs no operation and reports no exit. */
+    public boolean runtimeHangs;
+
     /** Counts down with each task status report; the one that reaches 0 is lost with its connection. */
     public int reportsUntilLoss;
 

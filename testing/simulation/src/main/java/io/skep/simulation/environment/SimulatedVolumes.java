@@ -1,5 +1,6 @@
 package io.skep.simulation.environment;
 
+import io.skep.wire.VolumeMark;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -104,6 +105,22 @@ public final class SimulatedVolumes {
             current = predecessors.get((int) current);
         }
         return current == write;
+    }
+
+    /** Returns the marks of a node's copies of pinned volumes. */
+    public List<VolumeMark> marks(String nodeId) {
+        List<VolumeMark> marks = new ArrayList<>();
+        copies.forEach((name, byNode) -> {
+            Copy copy = byNode.get(nodeId);
+            if (copy != null && copy.generation != 0) {
+                marks.add(VolumeMark.newBuilder()
+                        .setName(name)
+                        .setUid(copy.uid)
+                        .setGeneration(copy.generation)
+                        .build());
+            }
+        });
+        return marks;
     }
 
     public List<String> names() {

@@ -57,7 +57,7 @@ public final class VirtualTime {
         return now;
     }
 
-    Instant instant() {
+    public Instant instant() {
         return START.plusNanos(now);
     }
 

@@ -213,7 +213,10 @@ public final class HandoverRules {
         }
         for (Task task : live) {
             Node source = state.nodes().get(task.getNodeId());
-            if (source == null || !TaskPredicates.fits(source, service)) {
+            // A node whose runtime hangs could not stop the task that moves.
+            if (source == null
+                    || !TaskPredicates.fits(source, service)
+                    || source.getDescription().getConditionsCount() > 0) {
                 continue;
             }
             for (Node node : state.nodes().values()) {

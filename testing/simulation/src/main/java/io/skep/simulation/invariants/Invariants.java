@@ -93,6 +93,7 @@ public final class Invariants {
     private final SpreadRules spread;
     private final FailingNodeRules failingNodes;
     private final KeyRules keys;
+    private final ClockRules clocks;
     private final RotationRules rotations;
     private final HandoverRules handovers;
     private final ScheduleRules schedules;
@@ -116,6 +117,7 @@ public final class Invariants {
         this.spread = new SpreadRules(verdict);
         this.failingNodes = new FailingNodeRules(verdict);
         this.keys = new KeyRules(verdict);
+        this.clocks = new ClockRules(verdict, time);
         this.rotations = new RotationRules(verdict);
         this.handovers = new HandoverRules(verdict, time);
         this.schedules = new ScheduleRules(verdict);
@@ -134,6 +136,10 @@ public final class Invariants {
 
     public SlotRules slots() {
         return slots;
+    }
+
+    public ClockRules clocks() {
+        return clocks;
     }
 
     public StartOrderRules startOrder() {
@@ -211,6 +217,7 @@ public final class Invariants {
         handovers.check(change);
         checkEvents(commit);
         allocations.check(change);
+        clocks.check(change);
         keys.check(change);
         failingNodes.check(change);
         spread.check(
@@ -593,13 +600,15 @@ public final class Invariants {
                     PLACEMENT, "task " + task.getId() + " was placed on unknown node " + task.getNodeId());
         }
         if (node.getStatus().getState() != NodeStatus.State.READY
+                || node.getDescription().getConditionsCount() > 0
                 || (node.getSpec().getAvailability() != Availability.ACTIVE
                         && !VolumePredicates.awaitsMove(state, task))) {
             throw verdict.violation(
                     PLACEMENT,
                     "task " + task.getId() + " was placed on " + node.getId() + ", which is "
                             + node.getStatus().getState() + " and "
-                            + node.getSpec().getAvailability());
+                            + node.getSpec().getAvailability() + " with "
+                            + node.getDescription().getConditionsCount() + " conditions");
         }
         for (String constraint : task.getSpec().getPlacement().getConstraintsList()) {
             if (!TaskPredicates.matches(constraint, node)) {

@@ -76,6 +76,7 @@ public final class PendingTaskCheck {
     static boolean canRun(ClusterState state, Node node, Task task) {
         if (node.getStatus().getState() != NodeStatus.State.READY
                 || node.getSpec().getAvailability() != Availability.ACTIVE
+                || node.getDescription().getConditionsCount() > 0
                 || !TaskPredicates.fits(node, task.getSpec().getPlacement())
                 || !VolumePredicates.allow(state, node.getId(), task)) {
             return false;

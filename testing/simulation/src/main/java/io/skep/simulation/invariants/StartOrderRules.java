@@ -2,11 +2,13 @@ package io.skep.simulation.invariants;
 
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
+import io.skep.wire.Annotations;
 import io.skep.wire.JobRun;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -39,9 +41,9 @@ public final class StartOrderRules {
         for (CommittedChange.OfTask each : tasks) {
             if (isAssigned(each)
                     && !change.rolledBack(service)
-                    && isBlocked(change.after(), service, alive)
+                    && isBlocked(change.after(), service, alive, hasStarted(change.before(), service))
                     && (change.before().services().get(service.getId()) == null
-                            || isBlocked(change.before(), service, alive))) {
+                            || isBlocked(change.before(), service, alive, hasStarted(change.before(), service)))) {
                 throw verdict.violation(
                         RULE, Invariants.describe(each.task()) + " is assigned without " + entries(service));
             }
@@ -56,10 +58,33 @@ public final class StartOrderRules {
 
     /** Returns whether a required dependency of a service is unmet. One that a rollback made cyclic is ignored. */
     static boolean isBlocked(ClusterState state, Service service, Predicate<Task> alive) {
+        return isBlocked(state, service, alive, hasStarted(state, service));
+    }
+
+    /** Returns whether a service is rolled back to its version, or a task of that version had been assigned. */
+    private static boolean hasStarted(ClusterState state, Service service) {
+        return !TaskPredicates.isJob(service)
+                && (service.getUpdateStatus().getState().name().startsWith("ROLLBACK")
+                        || state.tasksOfService(service.getId()).stream()
+                                .anyMatch(task -> !task.getHeld()
+                                        && !task.getNodeId().isEmpty()
+                                        && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
+                                        && entries(task.getServiceAnnotations()).equals(entries(service))
+                                        && version(task.getSpec())
+                                                .equals(version(
+                                                        service.getSpec().getTask()))));
+    }
+
+    private static TaskSpec version(TaskSpec spec) {
+        return spec.toBuilder().clearForceUpdate().clearPlacement().build();
+    }
+
+    private static boolean isBlocked(ClusterState state, Service service, Predicate<Task> alive, boolean started) {
         for (String entry : entries(service)) {
             Service other = state.services().byName(name(entry));
             boolean met = other != null
                     && (hasCompleted(state, other)
+                            || (started && entry.contains("completed") && TaskPredicates.isJob(other))
                             || (!entry.contains("completed") && runs(state, other, alive))
                             || (service.getUpdateStatus().getState().name().startsWith("ROLLBACK")
                                     && reaches(state, other, TaskPredicates.name(service), new HashSet<>())));
@@ -80,7 +105,11 @@ public final class StartOrderRules {
     }
 
     static List<String> entries(Service service) {
-        String label = service.getSpec().getAnnotations().getLabelsOrDefault("io.skep.depends-on", "");
+        return entries(service.getSpec().getAnnotations());
+    }
+
+    private static List<String> entries(Annotations annotations) {
+        String label = annotations.getLabelsOrDefault("io.skep.depends-on", "");
         return label.isEmpty() ? List.of() : Arrays.asList(label.split(",", -1));
     }
 

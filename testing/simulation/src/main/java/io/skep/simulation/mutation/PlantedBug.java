@@ -84,6 +84,24 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "ended(VolumeRecords.withOwner(state, volume, node, now),",
                     "ended(volume,"),
             new PlantedBug(
+                    "a restored cluster starts tasks before its nodes have reported their copies",
+                    "newest generation",
+                    "control/RestoredVolumes",
+                    "if (awaited.isEmpty()) {",
+                    "if (awaited.size() >= 0) {"),
+            new PlantedBug(
+                    "a restored cluster ignores a newer copy",
+                    "newest generation",
+                    "control/NewerCopies",
+                    "if (!newer && !tied) {",
+                    "if (!tied) {"),
+            new PlantedBug(
+                    "a restore releases the volumes whose owners may be lost",
+                    "lost owner",
+                    "control/RestoredVolumes",
+                    "return idle.build();",
+                    "return idle.clearNodeId().setData(VolumeRecord.Data.NEW).build();"),
+            new PlantedBug(
                     "an old version is removed although a rollback needs it",
                     "rotation",
                     "control/OldVersionReaper",
@@ -120,6 +138,24 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "next.getMoved() >= 2 * state.tasks().size()",
                     "next.getMoved() >= 1"),
             new PlantedBug(
+                    "a node whose runtime hangs gets new tasks",
+                    "placement",
+                    "control/Nodes",
+                    "&& blockingCondition(node) == null",
+                    ""),
+            new PlantedBug(
+                    "a dead task counts as running until the runtime responds",
+                    "runtime outage",
+                    "agent/ManagedTask",
+                    "|| !task.getSpec().hasContainer()",
+                    "|| isAtLeast(TaskState.RUNNING)"),
+            new PlantedBug(
+                    "a manager believes its own clock against the others",
+                    "cluster time",
+                    "manager/ClusterClock",
+                    "<= 0 ? own : middle, witnesses > 1);",
+                    "<= 0 ? own : own, true);"),
+            new PlantedBug(
                     "reserved memory is not counted",
                     "placement",
                     "control/NodeLoad",
@@ -135,8 +171,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "an address that is in use is allocated again",
                     "unique allocation",
                     "control/SubnetAddressPool",
-                    "while (owners.containsKey(offset))",
-                    "while (RESERVED.equals(owners.get(offset)))"),
+                    "while (owners.containsKey(offset) ||",
+                    "while (RESERVED.equals(owners.get(offset)) ||"),
             new PlantedBug(
                     "a node receives the secrets of terminated tasks",
                     "secret distribution",

@@ -87,7 +87,11 @@ public record Action(long atNanos, Kind kind, long seed) {
         /** Creates a service whose replicas are constrained to one node. */
         CROWD_NODE(0),
         /** Removes that constraint, which leaves several moves to the next rebalance. */
-        RELEASE_CROWD(0);
+        RELEASE_CROWD(0),
+        /** Makes a node's container runtime hang, and kills some of its containers meanwhile. Supplementary. */
+        HANG_RUNTIME(0, true),
+        /** Sets the clock of any node off by seconds or years, and corrects it later. Supplementary. */
+        WRONG_NODE_CLOCK(0, true);
 
         private final int weight;
         private final boolean fault;

@@ -163,6 +163,13 @@ public record Plan(
                 }
             }
         }
+        for (int left = mix.taskManagers && random.nextInt(3) == 0 ? 1 + random.nextInt(3) : 0; left > 0; left--) {
+            deeds.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.HANG_RUNTIME, random.nextLong()));
+        }
+        for (int left = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 0; left > 0; left--) {
+            deeds.add(
+                    new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.WRONG_NODE_CLOCK, random.nextLong()));
+        }
     }
 
     public WorkloadMix mix() {

@@ -1,6 +1,6 @@
 // The actions on nodes.
 
-import { call, get, isUnsupported, post } from '../lib/api.js';
+import { call, get, isUnsupported, updateSpec } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { plural, shellQuote } from '../lib/format.js';
 import { forgetQuery, query } from '../lib/query.js';
@@ -65,8 +65,7 @@ const setAvailability = (node, label, availability, preview) => ({
   preview,
   command: () => `docker node update --availability ${availability} ${shellQuote(nodeName(node.ID))}`,
   run: async () => {
-    const { Spec, Version } = await get(`nodes/${node.ID}`);
-    await post(`nodes/${node.ID}/update`, { ...Spec, Availability: availability }, { version: Version.Index });
+    await updateSpec(`nodes/${node.ID}`, (spec) => { spec.Availability = availability; });
     return `The availability of ${nodeName(node.ID)} is now ${availability}.`;
   },
 });

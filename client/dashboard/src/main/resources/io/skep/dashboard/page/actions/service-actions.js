@@ -1,6 +1,6 @@
 // The actions on services and stacks.
 
-import { call, get, post } from '../lib/api.js';
+import { call, get, updateSpec } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { plural, shellQuote, shortImage } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
@@ -15,12 +15,7 @@ import { describeUpdatePolicy } from '../ui/service-settings.js';
  * @param {(spec: Api.ServiceSpec) => void} change
  * @param {import('../lib/api.js').Parameters} [parameters]
  */
-async function updateService(id, change, parameters) {
-  /** @type {Api.Service} */
-  const { Spec, Version } = await get(`services/${id}`);
-  change(Spec);
-  await post(`services/${id}/update`, Spec, { version: Version.Index, registryAuthFrom: 'spec', ...parameters });
-}
+const updateService = (id, change, parameters) => updateSpec(`services/${id}`, change, { registryAuthFrom: 'spec', ...parameters });
 
 /**
  * Adds the digest, as the docker CLI does, so that all nodes run the same image. Without access to the registry, the name stays as it is.

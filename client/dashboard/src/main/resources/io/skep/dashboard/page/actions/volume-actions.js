@@ -2,10 +2,10 @@
 
 import { call, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { formatBytes, formatDateTime, shellQuote } from '../lib/format.js';
+import { capitalize, formatBytes, formatDateTime, shellQuote } from '../lib/format.js';
 import { nodeName, nodeStatus, sortedNodes } from '../state/model.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
-import { activeMove, backupStatus, snapshotsOf, volumeList, volumeSizes } from '../state/volumes.js';
+import { activeMove, backupStatus, restoreWarnings, snapshotsOf, volumeList, volumeSizes } from '../state/volumes.js';
 import { notice, whenLoaded } from '../ui/components.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
@@ -130,6 +130,7 @@ function restore(volume) {
     preview: ({ at, node }) => whenLoaded(snapshots(), ([latest]) => (latest ? [
       h('p', {}, `Restores the snapshot of ${formatDateTime(at || latest.Time)} on ${nodeName(node)}.`),
       volume.Services.length > 0 && notice('warning', `The tasks of ${volume.Services.join(', ')} restart on that data, without the changes since.`),
+      restoreWarnings(volume.Name, node).map((warning) => notice('warning', capitalize(warning))),
       h('p', {}, 'The current data is kept as a copy until you remove it.'),
     ] : notice('warning', 'The repository has no snapshot of this volume.'))),
     command: ({ at, node }) => `skep volume restore ${shellQuote(volume.Name)}${at && ` --at ${at}`} --to ${shellQuote(nodeName(node))}`,

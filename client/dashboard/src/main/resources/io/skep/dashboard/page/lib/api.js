@@ -1,6 +1,7 @@
 // The client of the dashboard's server, which proxies the Docker API and runs Compose deployments.
 
 const API_ROOT = 'api/v1.44/';
+const UPDATE_ATTEMPTS_MAX = 5;
 
 /** @typedef {Record<string, string | number | boolean | object | undefined>} Parameters */
 
@@ -86,6 +87,26 @@ export const get = async (path, parameters) => (await call('GET', path, paramete
  * @returns {Promise<any>}
  */
 export const post = async (path, body, parameters) => JSON.parse((await (await call('POST', path, parameters, body)).text()) || '{}');
+
+/**
+ * Applies a change to the newest spec of a service or node. The managers also write these objects, as during a rollback, so a conflict is retried.
+ * @param {string} path of the object
+ * @param {(spec: any) => void} change
+ * @param {Parameters} [parameters]
+ */
+export async function updateSpec(path, change, parameters) {
+  for (let attempt = 1; ; attempt++) {
+    const { Spec, Version } = await get(path);
+    change(Spec);
+    try {
+      return await post(`${path}/update`, Spec, { version: Version.Index, ...parameters });
+    } catch (error) {
+      if (attempt === UPDATE_ATTEMPTS_MAX || !(error instanceof ApiError && error.message.includes('update out of sequence'))) {
+        throw error;
+      }
+    }
+  }
+}
 
 /**
  * @param {'export' | 'plan' | 'deploy'} operation

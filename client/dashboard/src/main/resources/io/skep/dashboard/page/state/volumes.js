@@ -2,13 +2,14 @@
 
 import { get, isUnsupported } from '../lib/api.js';
 import { poll, query } from '../lib/query.js';
+import { findingsAbout } from './findings.js';
 import { ADMIN_ONLY, denialReason } from './permissions.js';
 
 /** Measuring walks every file on every node, so sizes are read apart from the list, and less often. */
 const SIZES_MAX_AGE_MILLIS = 60_000;
 
 /** @type {Record<string, import('./model.js').Tone>} */
-const TONES = { current: 'ok', moving: 'busy', held: 'busy', ambiguous: 'critical', missing: 'critical', unavailable: 'critical' };
+const TONES = { current: 'ok', moving: 'busy', held: 'busy', unconfirmed: 'busy', ambiguous: 'critical', missing: 'critical', unavailable: 'critical' };
 
 /** @typedef {import('../lib/query.js').Result<{Volumes: Api.Volume[], Warnings?: string[]}>} VolumeList */
 
@@ -48,8 +49,16 @@ export const backupStatus = () => (denialReason(ADMIN_ONLY) === '' ? poll('skep/
 export function snapshotsOf(name) {
   /** @type {import('../lib/query.js').Result<{Snapshots: Api.Snapshot[]}>} */
   const { data, error } = poll('skep/backup/snapshots', {}, 60_000);
-  return { error, data: data?.Snapshots.filter(({ Tag }) => Tag === `volume=${name}`).sort((a, b) => Date.parse(b.Time) - Date.parse(a.Time)) };
+  return { error, data: data?.Snapshots.filter(({ Tag }) => Tag === `volume=${name}`).reverse() };
 }
+
+/**
+ * Returns why a volume's tasks could not run on a node that it is restored on.
+ * @param {string} name
+ * @param {string} node
+ * @returns {string[]}
+ */
+export const restoreWarnings = (name, node) => poll(`skep/volumes/${encodeURIComponent(name)}/restore`, { node }).data?.Warnings ?? [];
 
 /** @param {Api.Volume} volume */
 export const activeMove = ({ Move }) => (Move && !['completed', 'failed', 'cancelled'].includes(Move.Phase) ? Move : undefined);
@@ -61,9 +70,19 @@ export const activeMove = ({ Move }) => (Move && !['completed', 'failed', 'cance
 export const copyStatus = (label) => ({ label, tone: TONES[label] ?? 'neutral' });
 
 /** @param {Api.Volume} volume */
-export function volumeStatus({ Kind, NodeID, Copies }) {
+function dataStatus({ Kind, NodeID, Copies }) {
   if (Kind === 'pinned') {
     return copyStatus(Copies.find((copy) => copy.NodeID === NodeID)?.Status ?? (Copies.length > 0 ? Copies[0].Status : 'unassigned'));
   }
   return copyStatus(Kind === 'shared' ? 'current' : 'unpinned');
+}
+
+/**
+ * @param {Api.Volume} volume
+ * @returns {import('./model.js').Status}
+ */
+export function volumeStatus(volume) {
+  const status = dataStatus(volume);
+  const unprotected = status.tone === 'ok' && findingsAbout(volume.Name).some(({ Kind }) => Kind === 'backup');
+  return unprotected ? { label: 'no recent backup', tone: 'warning' } : status;
 }

@@ -13,17 +13,21 @@ import { table } from './table.js';
 
 const HTTPS_PORTS = new Set([443, 8443, 9443]);
 
+/** @param {Api.Node | undefined} node */
+const isUp = (node) => node?.Status.State === 'ready' && node.ManagerStatus?.Reachability !== 'unreachable';
+
 /**
  * Returns where a port is reachable: on any node through the routing mesh, or in host mode on a node that runs a task.
+ * The task of a node that is down keeps its last state.
  * @param {Api.Service} service
  * @param {Api.Port} port
  */
 function locate(service, port) {
   if (port.PublishMode !== 'host') {
-    const ready = [...cluster.nodes.values()].filter((node) => node.Status.State === 'ready');
+    const ready = [...cluster.nodes.values()].filter(isUp);
     return { node: ready.find((node) => node.ManagerStatus?.Leader) ?? ready[0], number: port.PublishedPort };
   }
-  const task = tasksOfService(service.ID).find(({ state }) => state === 'running');
+  const task = tasksOfService(service.ID).find(({ state, nodeId }) => state === 'running' && isUp(cluster.nodes.get(nodeId)));
   const bound = task?.ports.find((other) => other.TargetPort === port.TargetPort && other.Protocol === port.Protocol);
   return { node: task && cluster.nodes.get(task.nodeId), number: port.PublishedPort || bound?.PublishedPort };
 }

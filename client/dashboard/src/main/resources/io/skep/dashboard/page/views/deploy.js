@@ -10,6 +10,7 @@ import { denialReason } from '../state/permissions.js';
 import { guardedButton, reasonList } from '../ui/action-dialog.js';
 import { card, commandLine, empty, notice, pageHeader } from '../ui/components.js';
 import { effectiveChanges, stackDiff } from '../ui/stack-diff.js';
+import { textEditor } from '../ui/text-editor.js';
 import { showToast } from '../ui/toasts.js';
 
 /** The server accepts 4 MiB, and files travel as Base64. */
@@ -143,8 +144,8 @@ function editor(draft) {
   return card('', h('div', { class: 'body prose' },
     !draft.stack && h('label', { class: 'field' }, 'Stack name',
       h('input', { ...plain, value: Name, oninput: (/** @type {Event} */ event) => edit(draft, { Name: inputValue(event).trim() }) })),
-    h('label', { class: 'field' }, 'Compose file', h('textarea', {
-      ...plain, wrap: 'off', placeholder: EXAMPLE, value: Text, oninput: (/** @type {Event} */ event) => edit(draft, { Text: inputValue(event) }),
+    h('label', { class: 'field' }, 'Compose file', textEditor(Text, {
+      ...plain, placeholder: EXAMPLE, oninput: (/** @type {Event} */ event) => edit(draft, { Text: inputValue(event) }),
     })),
     h('label', { class: 'field' }, 'Upload a Compose file, its .env, or the files of its configs and secrets', h('input', { type: 'file', multiple: true, onchange: onFiles })),
     Object.keys(Files).length > 0 && h('div', { class: 'actions' }, Object.keys(Files).map((name) =>

@@ -63,7 +63,7 @@ export default function jobPage({ id }) {
     whenLoaded(result, (job) => columns([card('Runs', runTable(job.Runs))], [
       card({ title: 'Details', aside: link('All settings', 'service', id) }, properties([
         ['Schedule', scheduleText(job)],
-        ['Next run', job.Queued ? 'when the current run ends' : relativeTime(job.NextRunAt)],
+        ['Next run', job.Suspended ? 'suspended, because it has 0 replicas' : job.Queued ? 'when the current run ends' : relativeTime(job.NextRunAt)],
         ['Overlap', job.Schedule && job.Overlap],
         ['Timeout', job.TimeoutSeconds ? formatDuration(1000 * job.TimeoutSeconds) : ''],
         ['Mode', job.Mode],

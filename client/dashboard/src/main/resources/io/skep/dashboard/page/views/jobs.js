@@ -38,7 +38,7 @@ export default function jobs() {
         { title: 'History', cell: history },
         { title: 'Started', style: 'number', cell: (job) => relativeTime(job.Runs[0]?.StartedAt), sortKey: (job) => job.Runs[0]?.StartedAt ?? '' },
         { title: 'Duration', style: 'number', cell: (job) => job.Runs[0] && runDuration(job.Runs[0]) },
-        { title: 'Next run', style: 'number', cell: (job) => relativeTime(job.NextRunAt), sortKey: (job) => job.NextRunAt ?? '' },
+        { title: 'Next run', style: 'number', cell: (job) => (job.Suspended ? 'suspended' : relativeTime(job.NextRunAt)), sortKey: (job) => job.NextRunAt ?? '' },
         { title: 'Actions', style: 'buttons', cell: (job) => actionButtons([runNow(job)]) },
       ],
     }))),

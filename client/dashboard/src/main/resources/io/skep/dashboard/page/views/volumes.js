@@ -1,4 +1,4 @@
-// The volumes of all nodes, with their owners, sizes and backups.
+// The volumes of all nodes, with their owners, sizes and backups, and the mounts of all services.
 
 import { volumeActions } from '../actions/volume-actions.js';
 import { h } from '../lib/dom.js';
@@ -8,6 +8,7 @@ import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
 import { activeMove, backupStatus, volumeList, volumeSizes, volumeStatus } from '../state/volumes.js';
 import { actionButtons, reasonList } from '../ui/action-dialog.js';
 import { badge, card, code, joined, link, notice, pageHeader, quiet, relativeTime, search, whenLoaded } from '../ui/components.js';
+import { mountTable } from '../ui/mount-table.js';
 import { serviceLinks } from '../ui/service-table.js';
 import { table } from '../ui/table.js';
 
@@ -80,5 +81,8 @@ export default function volumes() {
     card('', whenLoaded(list, ({ Volumes }) => volumeTable(
       Volumes.filter((volume) => matches(volume.Name, volume.Node, ...volume.Services)),
       active ? 'No volume matches your search.' : 'No node has a named volume.'))),
+    backups?.Mounts && card('Mounts', mountTable(
+      backups.Mounts.filter((mount) => matches(mount.Service, mount.Target, mount.Source)),
+      active ? 'No mount matches your search.' : 'No service has a mount.')),
   ];
 }

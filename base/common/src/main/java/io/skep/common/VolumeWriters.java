@@ -1,0 +1,27 @@
+package io.skep.common;
+
+import java.util.Map;
+
+/** The volume label that says how many tasks may write to a volume at a time. */
+public final class VolumeWriters {
+
+    public static final String LABEL = "io.skep.volume.writers";
+
+    public static final String ONE = "one";
+
+    /** Lets a task write beside a database server. */
+    public static final String MANY = "many";
+
+    /** Ends the status of a task that waits for the one that it replaces. The leader then stops that one. */
+    public static final String AWAITS_PREDECESSOR = "that task stops first, despite start-first";
+
+    private VolumeWriters() {}
+
+    public static boolean allowOne(Map<String, String> volumeLabels) {
+        return ONE.equals(volumeLabels.get(LABEL));
+    }
+
+    public static boolean allowMany(Map<String, String> volumeLabels) {
+        return MANY.equals(volumeLabels.get(LABEL));
+    }
+}

@@ -1,0 +1,39 @@
+package io.skep.common.files;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The volume labels by which a mount names its trees. They are part of the task spec, so a change replaces the tasks
+ * and a rollback restores it.
+ */
+public final class ShippedFiles {
+    /** The tree that belongs to the service's version. */
+    public static final String TREE = "io.skep.files";
+
+    /** The tree that fills a writable volume while it is empty. */
+    public static final String SEED = "io.skep.files.seed";
+
+    /** A counter. Each higher value writes both trees over the volume's files once. */
+    public static final String OVERWRITE = "io.skep.files.overwrite";
+
+    private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
+
+    private ShippedFiles() {}
+
+    public static boolean isDigest(String text) {
+        return DIGEST.matcher(text).matches();
+    }
+
+    /** Returns the trees that a mount's volume labels name, the seed first. */
+    public static List<String> trees(Map<String, String> labels) {
+        return labels.containsKey(TREE)
+                ? Stream.of(labels.get(SEED), labels.get(TREE))
+                        .filter(Objects::nonNull)
+                        .toList()
+                : List.of();
+    }
+}

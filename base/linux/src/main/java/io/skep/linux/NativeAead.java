@@ -1,0 +1,124 @@
+package io.skep.linux;
+
+import static io.skep.linux.AesGcm.TAG_BYTES;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SymbolLookup;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * An authenticated cipher of the host's libcrypto, with a 12-byte nonce and a 16-byte tag. Input and output may overlap
+ * in messages of up to {@link #CHUNK_BYTES}. Thread-safe.
+ */
+final class NativeAead {
+    static final Optional<NativeAead> AES_GCM = HostLibrary.libcrypto(library ->
+            new NativeAead(library, Map.of(16, "EVP_aes_128_gcm", 24, "EVP_aes_192_gcm", 32, "EVP_aes_256_gcm")));
+    static final Optional<NativeAead> CHACHA20_POLY1305 =
+            HostLibrary.libcrypto(library -> new NativeAead(library, Map.of(32, "EVP_chacha20_poly1305")));
+
+    static final int CHUNK_BYTES = 64 << 10;
+
+    private static final int GET_TAG = 0x10;
+    private static final int SET_TAG = 0x11;
+
+    private final Map<Integer, MemorySegment> ciphersByKeyBytes;
+    private final MemorySegment newContext;
+    private final MemorySegment freeContext;
+    private final MemorySegment control;
+    private final MemorySegment init;
+    private final MemorySegment update;
+    private final MemorySegment finish;
+
+    private NativeAead(SymbolLookup library, Map<Integer, String> namesByKeyBytes) {
+        ciphersByKeyBytes = namesByKeyBytes.entrySet().stream()
+                .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, name -> library.findOrThrow(name.getValue())));
+        newContext = library.findOrThrow("EVP_CIPHER_CTX_new");
+        freeContext = library.findOrThrow("EVP_CIPHER_CTX_free");
+        control = library.findOrThrow("EVP_CIPHER_CTX_ctrl");
+        init = library.findOrThrow("EVP_CipherInit_ex");
+        update = library.findOrThrow("EVP_CipherUpdate");
+        finish = library.findOrThrow("EVP_CipherFinal_ex");
+    }
+
+    /** Writes the ciphertext and then the tag. */
+    void encrypt(byte[] key, byte[] nonce, byte[] associated, MemorySegment plain, MemorySegment out) {
+        try (CipherContext context = new CipherContext()) {
+            context.start(true, key, nonce, associated);
+            context.transform(plain, out);
+            require(context.finish());
+            MemorySegment tag = context.call.allocate(TAG_BYTES);
+            require(context.call.call(control, context.address, GET_TAG, TAG_BYTES, tag.address()));
+            MemorySegment.copy(tag, 0, out, plain.byteSize(), TAG_BYTES);
+        }
+    }
+
+    /**
+     * Writes the plaintext of a ciphertext that ends with its tag.
+     *
+     * @return whether it is authentic; if not, the output is zeros
+     */
+    boolean decrypt(byte[] key, byte[] nonce, byte[] associated, MemorySegment sealed, MemorySegment out) {
+        try (CipherContext context = new CipherContext()) {
+            long length = sealed.byteSize() - TAG_BYTES;
+            context.start(false, key, nonce, associated);
+            MemorySegment tag = context.call.allocate(TAG_BYTES).copyFrom(sealed.asSlice(length));
+            context.transform(sealed.asSlice(0, length), out);
+            require(context.call.call(control, context.address, SET_TAG, TAG_BYTES, tag.address()));
+            boolean authentic = context.finish() == 1;
+            if (!authentic) {
+                out.asSlice(0, length).fill((byte) 0);
+            }
+            return authentic;
+        }
+    }
+
+    private static void require(int result) {
+        if (result != 1) {
+            throw new IllegalStateException("libcrypto failed to run a cipher; check the host's openssl.cnf");
+        }
+    }
+
+    /** The state of one message. */
+    private final class CipherContext implements AutoCloseable {
+        private final NativeCall call = new NativeCall();
+        private final long address = call.callLong(newContext);
+
+        /** Receives the number of bytes written, which these ciphers always make that of the bytes read. */
+        private final long written = call.allocate(Integer.BYTES).address();
+
+        void start(boolean encrypt, byte[] key, byte[] nonce, byte[] associated) {
+            MemorySegment cipher = ciphersByKeyBytes.get(key.length);
+            if (cipher == null || address == 0) {
+                throw new IllegalStateException("failed to start a cipher with a key of " + key.length + " bytes");
+            }
+            require(call.call(
+                    init, address, call.callLong(cipher), 0, call.pointer(key), call.pointer(nonce), encrypt ? 1 : 0));
+            if (associated.length > 0) {
+                require(call.call(update, address, 0, written, call.pointer(associated), associated.length));
+            }
+        }
+
+        void transform(MemorySegment in, MemorySegment out) {
+            long length = in.byteSize();
+            MemorySegment chunk = call.allocate(Math.min(length, CHUNK_BYTES));
+            for (long done = 0; done < length; done += CHUNK_BYTES) {
+                long count = Math.min(length - done, CHUNK_BYTES);
+                MemorySegment.copy(in, done, chunk, 0, count);
+                require(call.call(update, address, chunk.address(), written, chunk.address(), count));
+                MemorySegment.copy(chunk, 0, out, done, count);
+            }
+        }
+
+        int finish() {
+            return call.call(finish, address, call.allocate(TAG_BYTES).address(), written);
+        }
+
+        @Override
+        public void close() {
+            var _ = call.call(freeContext, address);
+            call.close();
+        }
+    }
+}

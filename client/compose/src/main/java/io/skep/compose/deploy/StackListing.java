@@ -1,0 +1,128 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Lists stacks, and the tasks of one. */
+public final class StackListing {
+    /** A stack with the counts of its running and desired tasks, neither of which includes jobs. */
+    public record Stack(String name, int services, long running, long desired, List<String> ports) {}
+
+    /** A task, or a service that has none, for which the ID is empty. */
+    public record Task(
+            String id,
+            String name,
+            String service,
+            String image,
+            String node,
+            String desiredState,
+            String state,
+            String error,
+            List<String> ports) {}
+
+    private final StackApi api;
+
+    public StackListing(StackApi api) {
+        this.api = api;
+    }
+
+    public List<Stack> stacks() throws IOException {
+        Map<String, List<JsonView>> byStack = api
+                .get("/services" + StackApi.filters(Map.of("label", List.of(StackModel.NAMESPACE))) + "&status=true")
+                .list()
+                .stream()
+                .sorted(Comparator.comparing(service -> service.text("Spec", "Name")))
+                .collect(Collectors.groupingBy(
+                        service -> service.text("Spec", "Labels", StackModel.NAMESPACE),
+                        TreeMap::new,
+                        Collectors.toList()));
+        List<Stack> stacks = new ArrayList<>();
+        byStack.forEach((name, services) -> stacks.add(new Stack(
+                name,
+                services.size(),
+                count(services, "RunningTasks"),
+                count(services, "DesiredTasks"),
+                services.stream().flatMap(service -> ports(service).stream()).toList())));
+        return stacks;
+    }
+
+    private static long count(List<JsonView> services, String field) {
+        return services.stream()
+                .filter(service -> !DeployedService.mode(service.at("Spec")).endsWith("Job"))
+                .mapToLong(service -> service.number("ServiceStatus", field))
+                .sum();
+    }
+
+    /**
+     * Lists by service and slot, the newest task first. Without {@code all}, it omits replaced tasks that have ended.
+     */
+    public List<Task> tasks(String stack, boolean all) throws IOException {
+        Map<String, DeployedService> services = new TreeMap<>(DeployedService.list(api, stack));
+        if (services.isEmpty()) {
+            throw new IOException("stack " + stack + " not found; see skep stack ls");
+        }
+        Map<String, String> nodes = new HashMap<>();
+        api.get("/nodes").list().forEach(node -> nodes.put(node.text("ID"), node.text("Description", "Hostname")));
+        List<Task> rows = new ArrayList<>();
+        services.forEach((name, service) -> {
+            List<JsonView> tasks = shown(service, all);
+            for (JsonView task : tasks) {
+                String node = nodes.getOrDefault(task.text("NodeID"), task.text("NodeID"));
+                boolean global = DeployedService.mode(service.spec()).startsWith("Global");
+                rows.add(new Task(
+                        task.text("ID"),
+                        name + "." + (global ? node : service.slot(task)),
+                        name,
+                        task.text("Spec", SpecEdits.CONTAINER, "Image"),
+                        node,
+                        task.text("DesiredState"),
+                        DeployedService.state(task),
+                        task.text("Status", "Err"),
+                        DeployedService.hasEnded(task) ? List.of() : ports(service.service())));
+            }
+            if (tasks.isEmpty()) {
+                String image = service.spec().text(SpecEdits.TASK, SpecEdits.CONTAINER, "Image");
+                rows.add(new Task("", name, name, image, "", "", service.idleState(), "", List.of()));
+            }
+        });
+        return rows;
+    }
+
+    private static List<JsonView> shown(DeployedService service, boolean all) {
+        var newest = service.newestTasks().stream().map(task -> task.text("ID")).collect(Collectors.toSet());
+        return service.tasks().stream()
+                .filter(task -> all || !DeployedService.hasEnded(task) || newest.contains(task.text("ID")))
+                .sorted(Comparator.comparingLong((JsonView task) -> task.number("Slot"))
+                        .thenComparing(service::slot)
+                        .thenComparing(task -> Instant.parse(task.text("CreatedAt")), Comparator.reverseOrder()))
+                .toList();
+    }
+
+    /** Returns the published ports as Docker writes them, with those that are bound to an address. */
+    static List<String> ports(JsonView service) {
+        List<String> ports = new ArrayList<>();
+        for (JsonView port : service.list("Endpoint", "Ports")) {
+            long published = port.number("PublishedPort");
+            ports.add("*:" + (published == 0 ? "*" : String.valueOf(published)) + "->" + port.number("TargetPort") + "/"
+                    + port.text("Protocol"));
+        }
+        for (String entry : service.text("Spec", "Labels", "io.skep.ports").split(",", -1)) {
+            String port = entry.strip();
+            int target = port.lastIndexOf(':');
+            if (target > 0) {
+                ports.add(port.substring(0, target) + "->" + port.substring(target + 1)
+                        + (port.contains("/") ? "" : "/tcp"));
+            }
+        }
+        return ports;
+    }
+}

@@ -1,0 +1,119 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** Removes the services, secrets, configs and networks of a stack. It never removes a volume. */
+public final class StackRemoval {
+    /** No task event reports that a node is down. */
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(3);
+
+    private final StackApi api;
+    private final InstantSource clock;
+    private final Consumer<String> progress;
+
+    public StackRemoval(StackApi api, InstantSource clock, Consumer<String> progress) {
+        this.api = api;
+        this.clock = clock;
+        this.progress = progress;
+    }
+
+    /**
+     * Removes as much as it can, and names the volumes that stay.
+     *
+     * @param timeout how long to wait for the tasks to stop, which hold the networks
+     */
+    public void remove(String stack, Duration timeout) throws IOException, InterruptedException {
+        List<JsonView> services = api.list("services", stack);
+        List<JsonView> secrets = api.list("secrets", stack);
+        List<JsonView> configs = api.list("configs", stack);
+        List<JsonView> networks = api.list("networks", stack).stream()
+                .filter(network -> network.text("Scope").equals("swarm"))
+                .toList();
+        if (services.isEmpty() && secrets.isEmpty() && configs.isEmpty() && networks.isEmpty()) {
+            throw new IOException("stack " + stack + " not found; see skep stack ls");
+        }
+        List<String> errors = new ArrayList<>();
+        remove("service", services, errors);
+        if (errors.isEmpty()) {
+            remove("secret", secrets, errors);
+            remove("config", configs, errors);
+            awaitTasks(stack, services, clock.instant().plus(timeout), errors);
+            remove("network", networks, errors);
+        }
+        Set<String> volumes = volumes(services);
+        progress.accept(
+                volumes.isEmpty()
+                        ? "Volumes are kept; see skep volume ls"
+                        : "Volumes are kept: " + String.join(", ", volumes)
+                                + "; to delete one with its data, run skep volume rm NAME");
+        if (!errors.isEmpty()) {
+            throw new IOException("failed to remove all of stack " + stack + ": " + String.join("; ", errors)
+                    + "; repeat the command once that is resolved");
+        }
+    }
+
+    private void remove(String kind, List<JsonView> objects, List<String> errors) throws IOException {
+        for (JsonView object : objects) {
+            boolean network = kind.equals("network");
+            String name = network ? object.text("Name") : object.text("Spec", "Name");
+            progress.accept("Removing " + kind + " " + name);
+            try {
+                api.remove("/" + kind + "s/" + object.text(network ? "Id" : "ID"));
+            } catch (StackApi.RejectedException e) {
+                errors.add(kind + " " + name + ": " + e.getMessage());
+            }
+        }
+    }
+
+    private void awaitTasks(String stack, List<JsonView> services, Instant deadline, List<String> errors)
+            throws IOException, InterruptedException {
+        try (TaskEvents events = api.followTasks(services)) {
+            while (hasTaskOnReadyNode(stack)) {
+                if (clock.instant().isAfter(deadline)) {
+                    errors.add("its tasks have not stopped yet");
+                    return;
+                }
+                events.await(RECHECK_INTERVAL);
+            }
+        }
+    }
+
+    /** A node that is down reports nothing. */
+    private boolean hasTaskOnReadyNode(String stack) throws IOException {
+        Set<String> nodes = new TreeSet<>();
+        api.list("tasks", stack).stream()
+                .filter(task -> !DeployedService.hasEnded(task))
+                .forEach(task -> nodes.add(task.text("NodeID")));
+        for (String node : nodes) {
+            if (node.isEmpty()
+                    || api.find("/nodes/" + node).text("Status", "State").equals("ready")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static Set<String> volumes(List<JsonView> services) {
+        Set<String> names = new TreeSet<>();
+        for (JsonView service : services) {
+            for (JsonView mount : service.list("Spec", SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
+                if (mount.text("Type").equals("volume")
+                        && !mount.text("Source").isEmpty()
+                        && !mount.text("VolumeOptions", "Labels", "io.skep.volume")
+                                .equals("ephemeral")) {
+                    names.add(mount.text("Source"));
+                }
+            }
+        }
+        return names;
+    }
+}

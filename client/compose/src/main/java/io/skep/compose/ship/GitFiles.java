@@ -1,0 +1,91 @@
+package io.skep.compose.ship;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks git which files it tracks. */
+public final class GitFiles {
+    private GitFiles() {}
+
+    /**
+     * Returns the tracked files of a file or directory, and their parent directories, as {@link LocalTree} names them.
+     * Outside a repository there are none.
+     */
+    public static Set<String> tracked(Path location) throws IOException {
+        Set<String> paths = new HashSet<>();
+        if (!Files.exists(location)) {
+            return paths;
+        }
+        Path real = location.toRealPath();
+        boolean file = !Files.isDirectory(real);
+        Path directory = file ? real.resolveSibling(".") : real;
+        // A database's directory may belong to its user. Git cannot enter it, and tracks nothing in it.
+        if (!isInRepository(directory) || !Files.isExecutable(directory)) {
+            return paths;
+        }
+        for (String path :
+                list(directory, file ? String.valueOf(real.getFileName()) : ".").split("\0", -1)) {
+            String entry = file && !path.isEmpty() ? String.valueOf(location.getFileName()) : path;
+            while (!entry.isEmpty() && paths.add(entry)) {
+                entry = entry.substring(0, Math.max(entry.lastIndexOf('/'), 0));
+            }
+        }
+        return paths;
+    }
+
+    private static boolean isInRepository(Path directory) {
+        for (Path each = directory; each != null; each = each.getParent()) {
+            if (Files.exists(each.resolve(".git"))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static String list(Path directory, String name) throws IOException {
+        // A repository's own configuration could name a program to run as the monitor.
+        ProcessBuilder command = new ProcessBuilder(
+                        "git",
+                        "-c",
+                        "core.fsmonitor=false",
+                        "--literal-pathspecs",
+                        "ls-files",
+                        "-z",
+                        "--recurse-submodules",
+                        "--",
+                        name)
+                .directory(directory.toFile());
+        // A git hook exports these for its own directory.
+        command.environment().keySet().removeAll(Set.of("GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE", "GIT_PREFIX"));
+        Process git;
+        try {
+            git = command.start();
+        } catch (IOException e) {
+            throw new IOException("it is in a git repository, and git cannot be run; install git", e);
+        }
+        try {
+            CompletableFuture<String> errors = CompletableFuture.supplyAsync(
+                    () -> String.join(
+                            " ",
+                            git.errorReader(UTF_8).lines().map(String::strip).toList()),
+                    Thread::startVirtualThread);
+            String output = new String(git.getInputStream().readAllBytes(), UTF_8);
+            if (git.waitFor() != 0) {
+                throw new IOException("git ls-files failed: " + errors.join());
+            }
+            return output;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for git");
+        } finally {
+            git.destroy();
+        }
+    }
+}

@@ -1,0 +1,10 @@
+package io.skep.compose.spec;
+
+import java.util.Set;
+
+/**
+ * How relative bind mounts are converted.
+ *
+ * @param overwrite the relative paths whose files replace those in the cluster, as {@code ProjectPaths} resolves them
+ */
+public record BindOptions(RelativeBinds mode, Set<String> overwrite) {}

@@ -1,0 +1,77 @@
+package io.skep.compose.spec;
+
+import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What the cluster has of a stack. The conversion keeps the deployed form of a mount or alias where another one would
+ * restart a task or leave data behind.
+ *
+ * @param specs the specs of the stack's services, by name
+ * @param upgraded whether all managers have the feature {@link #LEVEL}
+ */
+public record DeployedStack(Map<String, JsonView> specs, boolean upgraded) {
+    /** A new stack in a cluster of this release. */
+    public static final DeployedStack NONE = new DeployedStack(Map.of(), true);
+
+    public static final int LEVEL = 5;
+
+    static final String UPGRADE = "this needs feature level " + LEVEL + " on all managers; upgrade Skep there";
+
+    /** Returns a stack without the {@link MountLabels} of those services whose mounts are deployed without them. */
+    public StackModel withoutNewMountLabels(StackModel stack) {
+        return new StackModel(
+                stack.name(),
+                stack.origin(),
+                stack.networks(),
+                stack.data(),
+                stack.services().stream().map(this::withoutNewMountLabels).toList(),
+                stack.inactiveServices(),
+                stack.shipments());
+    }
+
+    private StackModel.Service withoutNewMountLabels(StackModel.Service service) {
+        JsonView deployed = specs.get(service.name());
+        if (deployed == null
+                || mounts(service.name()).isEmpty()
+                || MountLabels.ALL.stream().anyMatch(deployed.texts("Labels")::containsKey)) {
+            return service;
+        }
+        Map<String, String> labels = new LinkedHashMap<>(new JsonView(service.spec()).texts("Labels"));
+        MountLabels.ALL.forEach(labels::remove);
+        Map<String, Object> spec = new LinkedHashMap<>(service.spec());
+        spec.put("Labels", labels);
+        return new StackModel.Service(service.name(), service.origin(), spec, service.build());
+    }
+
+    List<JsonView> mounts(String service) {
+        return task(service).list("ContainerSpec", "Mounts");
+    }
+
+    List<JsonView> configs(String service) {
+        return task(service).list("ContainerSpec", "Configs");
+    }
+
+    /** Returns the mounts of all services. */
+    Stream<JsonView> mounts() {
+        return specs.keySet().stream().flatMap(service -> mounts(service).stream());
+    }
+
+    Stream<JsonView> configs() {
+        return specs.keySet().stream().flatMap(service -> configs(service).stream());
+    }
+
+    boolean hasAlias(String service, String alias) {
+        return task(service).list("Networks").stream()
+                .flatMap(network -> network.list("Aliases").stream())
+                .anyMatch(each -> each.text().equals(alias));
+    }
+
+    private JsonView task(String service) {
+        return specs.getOrDefault(service, new JsonView(null)).at("TaskTemplate");
+    }
+}

@@ -1,0 +1,165 @@
+package io.skep.compose.spec;
+
+import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
+import io.skep.common.files.ShippedFiles;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Adds the {@link MountLabels} to a stack's services. They depend on the whole stack, because the cluster places the
+ * first service before it knows which others will have to run beside it.
+ */
+final class MountLabeler {
+    private static final String VOLUME = "volume ";
+
+    private final List<StackModel.Service> services;
+    private final Set<String> creatablePaths;
+
+    /** By service name: the volumes, host paths and network namespaces that tie it to the others that have them. */
+    private final Map<String, Set<String>> ties = new HashMap<>();
+
+    private final Set<String> commonVolumes = new HashSet<>();
+
+    /** Prepares the labels. Only the bind sources in {@code creatablePaths} may be created. */
+    MountLabeler(List<StackModel.Service> services, Set<String> creatablePaths) {
+        this.services = services;
+        this.creatablePaths = creatablePaths;
+        Set<String> seen = new HashSet<>();
+        Set<String> written = new HashSet<>();
+        Set<String> perNode = new HashSet<>();
+        for (StackModel.Service service : services) {
+            JsonView spec = new JsonView(service.spec());
+            Set<String> own = new HashSet<>(paths(spec));
+            own.add("service:" + service.name());
+            if (spec.text("Labels", "io.skep.network-mode").startsWith("service:")) {
+                own.add(spec.text("Labels", "io.skep.network-mode"));
+            }
+            for (JsonView mount : mounts(spec, "volume")) {
+                String name = mount.text("Source");
+                if (name.isEmpty() || !isPinnable(mount)) {
+                    continue;
+                }
+                if (own.add(VOLUME + name) && !seen.add(name)) {
+                    commonVolumes.add(name);
+                }
+                if (!mount.flag("ReadOnly")) {
+                    written.add(name);
+                }
+                if (isGlobal(spec)) {
+                    perNode.add(name);
+                }
+            }
+            ties.put(service.name(), isGlobal(spec) ? Set.of() : own);
+        }
+        commonVolumes.retainAll(written);
+        commonVolumes.removeAll(perNode);
+    }
+
+    private static List<JsonView> mounts(JsonView spec, String type) {
+        return spec.list("TaskTemplate", "ContainerSpec", "Mounts").stream()
+                .filter(mount -> mount.text("Type").equals(type))
+                .toList();
+    }
+
+    private static boolean isGlobal(JsonView spec) {
+        return spec.fields("Mode").keySet().stream().anyMatch(mode -> mode.startsWith("Global"));
+    }
+
+    private static boolean isPinnable(JsonView mount) {
+        JsonView options = mount.at("VolumeOptions");
+        return options.text("DriverConfig", "Name").matches("|local")
+                && options.text("DriverConfig", "Options", "device").isEmpty()
+                && options.text("Labels", "io.skep.volume").matches("|pinned");
+    }
+
+    /** Returns the sources of a service's bind mounts that may hold data, and that a label can list. */
+    private static Set<String> paths(JsonView spec) {
+        Set<String> paths = new TreeSet<>();
+        for (JsonView mount : mounts(spec, "bind")) {
+            String path = mount.text("Source");
+            if (isLocated(mount) && !MountLabels.isSystemPath(path) && !path.contains(",")) {
+                paths.add(MountLabels.normalized(path));
+            }
+        }
+        return paths;
+    }
+
+    private static boolean isLocated(JsonView mount) {
+        return mount.text("Source").startsWith("/")
+                && !mount.text("Source").contains("{{")
+                && !mount.flag("BindOptions", "CreateMountpoint");
+    }
+
+    List<StackModel.Service> labelled() {
+        return services.stream().map(this::labelled).toList();
+    }
+
+    private StackModel.Service labelled(StackModel.Service service) {
+        JsonView spec = new JsonView(service.spec());
+        Map<String, String> labels = new LinkedHashMap<>();
+        List<JsonView> volumes = mounts(spec, "volume").stream()
+                .filter(mount -> isPinnable(mount)
+                        && mount.text("VolumeOptions", "Labels", "io.skep.volume")
+                                .isEmpty()
+                        && mount.text("VolumeOptions", "Labels", ShippedFiles.TREE)
+                                .isEmpty())
+                .toList();
+        if (!volumes.isEmpty()) {
+            labels.put(MountLabels.VOLUMES, MountLabels.KEEP);
+            putList(
+                    labels,
+                    MountLabels.COMMON_VOLUMES,
+                    volumes.stream()
+                            .map(mount -> mount.text("Source"))
+                            .filter(commonVolumes::contains)
+                            .toList());
+        }
+        Set<String> own = paths(spec);
+        List<String> near = tiesOfGroup(service.name()).stream()
+                .filter(tie -> tie.startsWith("/") && !own.contains(tie))
+                .toList();
+        if (!near.isEmpty() || mounts(spec, "bind").stream().anyMatch(MountLabeler::isLocated)) {
+            labels.put(MountLabels.BINDS, MountLabels.LOCATE);
+            putList(
+                    labels,
+                    MountLabels.CREATED_BINDS,
+                    own.stream().filter(creatablePaths::contains).toList());
+            putList(labels, MountLabels.NEAR_BINDS, near);
+        }
+        if (labels.isEmpty()) {
+            return service;
+        }
+        labels.putAll(spec.texts("Labels"));
+        Map<String, Object> changed = new LinkedHashMap<>(service.spec());
+        changed.put("Labels", labels);
+        return new StackModel.Service(service.name(), service.origin(), changed, service.build());
+    }
+
+    private static void putList(Map<String, String> labels, String label, Collection<String> entries) {
+        if (!entries.isEmpty()) {
+            labels.put(label, String.join(",", new TreeSet<>(entries)));
+        }
+    }
+
+    /** Returns the ties of a service and of all services that are connected to it, directly or through others. */
+    private Set<String> tiesOfGroup(String name) {
+        Set<String> group = new HashSet<>(ties.getOrDefault(name, Set.of()));
+        for (int before = -1; before != group.size(); ) {
+            before = group.size();
+            for (Set<String> other : ties.values()) {
+                if (!Collections.disjoint(other, group)) {
+                    group.addAll(other);
+                }
+            }
+        }
+        return group;
+    }
+}

@@ -1,0 +1,47 @@
+package io.skep.compose.spec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.common.Digests;
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.ProjectPaths;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/** The sources of relative bind mounts, which are normalized and start with {@code .} or {@code ..}. */
+final class RelativeSources {
+    private static final int NAME_LENGTH_MAX = 64;
+
+    private RelativeSources() {}
+
+    static boolean isRelative(ComposeNode mount) {
+        String source = mount.get("source").text();
+        return mount.get("type").text().equals("bind") && !source.isEmpty() && !ProjectPaths.isAbsolute(source);
+    }
+
+    /** Volumes are found by this name, so it must never change. The hash keeps equal file names apart. */
+    static String objectName(String stack, String path) {
+        String hash = HexFormat.of().formatHex(Digests.sha256().digest(path.getBytes(UTF_8)), 0, 4);
+        String name = stack + "_" + fileName(path).replaceAll("[^A-Za-z0-9_.-]", "-");
+        return name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - hash.length() - 1)) + "-" + hash;
+    }
+
+    static String fileName(String path) {
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    /** Returns a path and the directories that contain it, innermost first. */
+    static List<String> withParents(String path) {
+        List<String> paths = new ArrayList<>(List.of(path));
+        while (paths.getLast().contains("/") && !paths.getLast().endsWith("/..")) {
+            paths.add(paths.getLast().substring(0, paths.getLast().lastIndexOf('/')));
+        }
+        return paths;
+    }
+
+    /** Returns the part of a path below one of {@link #withParents}; empty for the path itself. */
+    static String below(String parent, String path) {
+        return path.equals(parent) ? "" : path.substring(parent.length() + 1);
+    }
+}

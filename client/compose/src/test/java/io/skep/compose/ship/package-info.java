@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.ship;
+
+import org.jspecify.annotations.NullMarked;

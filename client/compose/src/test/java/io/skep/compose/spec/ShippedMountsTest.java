@@ -1,0 +1,167 @@
+package io.skep.compose.spec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.file.Diagnostic;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.TestProjects;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What relative bind mounts become, in a new stack and in one that is deployed already. */
+class ShippedMountsTest {
+    private static final BindOptions SHIP = new BindOptions(RelativeBinds.SHIP, Set.of());
+
+    private final Diagnostics diagnostics = new Diagnostics();
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a: {volumes: [./conf:/c:ro]}                               | a /c ro READ_ONLY ./conf
+            a: {volumes: [./conf/app.ini:/c:ro]}                       | a /c config 644
+            a: {volumes: [./empty:/c:ro]}                              | a /c ro READ_ONLY ./empty empty
+            a: {volumes: [./empty:/c]}                                 | a /c rw WRITABLE ./empty empty
+            a: {volumes: [./absent:/d]}                                | a /d rw WRITABLE ./absent
+            a: {volumes: [./conf:/c], scale: 2}                        | a /c rw PER_TASK ./conf
+            a: {volumes: [./conf:/c], deploy: {mode: global}}          | a /c rw PER_TASK ./conf
+            a: {volumes: [./conf:/c]}, b: {volumes: [./conf:/r:ro]}    | a /c rw WRITABLE ./conf; b /r ro WRITABLE ./conf
+            a: {volumes: [./conf/app.ini:/i:ro]}, b: {volumes: [.:/p]} | a /i ro WRITABLE . conf/app.ini; b /p rw WRITABLE .
+            a: {volumes: [.:/p:ro]}, b: {volumes: [./data:/d]}         | a /p ro READ_ONLY .; a /p/data ro WRITABLE ./data; b /d rw WRITABLE ./data
+            a: {volumes: [.:/p:ro, ./data:/p/data]}                    | a /p ro READ_ONLY .; a /p/data rw WRITABLE ./data
+            a: {volumes: [../up:/u, .:/p]}                             | a /u rw WRITABLE ../up; a /p rw WRITABLE .
+            """)
+    void newStack(String services, String expected) throws IOException {
+        assertThat(describe(convert(services, SHIP, DeployedStack.NONE))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            VOLUME | a: {volumes: [./conf:/c:ro, ./conf/app.ini:/i, ./absent:/d]}
+            CONFIG | a: {volumes: [./conf/app.ini:/i:ro]}
+            HOST   | a: {volumes: [./conf:/c, ./conf/app.ini:/i:ro]}
+            SHIP   | a: {volumes: [./conf:/c, ./empty:/e, ./conf/app.ini:/i:ro, .:/p:ro]}
+            """)
+    void redeployKeepsTheTaskSpec(RelativeBinds earlier, String services) throws IOException {
+        DeployedStack deployed = deployed(services, earlier);
+
+        assertThat(spec(convert(services, SHIP, deployed), "app_a").at("TaskTemplate"))
+                .isEqualTo(deployed.specs()
+                        .getOrDefault("app_a", new JsonView(null))
+                        .at("TaskTemplate"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a: {volumes: [./data:/d]}                 | a: {volumes: [./data:/d], scale: 3}       | a /d rw WRITABLE ./data
+            a: {volumes: [./data:/d, ./data/db:/db]}  | a: {volumes: [./data/db:/db]}             | a /db rw WRITABLE ./data db
+            a: {volumes: [./data/db:/db]}             | a: {volumes: [./data/db:/db, ./data:/d]}  | a /db rw WRITABLE ./data/db; a /d rw WRITABLE ./data; a /d/db rw WRITABLE ./data/db
+            """)
+    void dataStaysInItsVolumeWhenTheFileChanges(String before, String after, String expected) throws IOException {
+        assertThat(describe(convert(after, SHIP, deployed(before, RelativeBinds.SHIP))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void fileStaysAFileInACloneThatLacksIt() throws IOException {
+        String services = "a: {volumes: [./empty:/e]}";
+        StackModel stack = StackConverter.convert(
+                TestProjects.load(yaml(services), diagnostics),
+                SHIP,
+                deployed(services, RelativeBinds.SHIP),
+                diagnostics);
+
+        assertThat(describe(stack)).isEqualTo("a /e rw WRITABLE ./empty empty");
+    }
+
+    @Test
+    void overwriteShipsWhatWasDeployedInAnotherForm() throws IOException {
+        String services = "a: {volumes: [./conf:/c:ro, ./conf/app.ini:/i]}";
+        DeployedStack deployed = deployed(services, RelativeBinds.VOLUME);
+        var _ = convert(services, SHIP, deployed);
+        assertThat(diagnostics.all())
+                .extracting(Diagnostic::message)
+                .anyMatch(note -> note.endsWith("--overwrite ./conf"));
+
+        assertThat(describe(convert(services, new BindOptions(RelativeBinds.SHIP, Set.of("./conf")), deployed)))
+                .isEqualTo(
+                        "a /c ro READ_ONLY ./conf; a /c/app.ini ro WRITABLE ./conf/app.ini app.ini; a /i rw WRITABLE ./conf/app.ini app.ini");
+        assertThatThrownBy(() -> convert(services, new BindOptions(RelativeBinds.SHIP, Set.of("./cnof")), deployed))
+                .hasMessageContaining("invalid --overwrite \"./cnof\"");
+    }
+
+    @Test
+    void olderManagersGetTheSpecsOfTheirRelease() throws IOException {
+        DeployedStack old = new DeployedStack(Map.of(), false);
+        StackModel stack = convert("a: {container_name: x, volumes: [./conf/app.ini:/i, /v, /srv:/srv]}", SHIP, old);
+
+        assertThat(spec(stack, "app_a").texts("Labels")).containsOnlyKeys(StackModel.NAMESPACE);
+        assertThat(stack.shipments()).isEmpty();
+        assertThatThrownBy(() -> convert("a: {volumes: [./conf:/c]}", SHIP, old))
+                .hasMessageContaining("upgrade Skep");
+    }
+
+    private DeployedStack deployed(String services, RelativeBinds binds) throws IOException {
+        return new DeployedStack(specs(convert(services, new BindOptions(binds, Set.of()), DeployedStack.NONE)), true);
+    }
+
+    private StackModel convert(String services, BindOptions binds, DeployedStack deployed) throws IOException {
+        return StackConverter.convert(
+                TestProjects.load(yaml(services), diagnostics, "conf/app.ini", "x", "empty", ""),
+                binds,
+                deployed,
+                diagnostics);
+    }
+
+    private static String yaml(String services) {
+        return "services: {"
+                + services.replace("{volumes", "{image: i, volumes").replace("{container", "{image: i, container")
+                + "}";
+    }
+
+    private static Map<String, JsonView> specs(StackModel stack) throws IOException {
+        Map<String, JsonView> specs = new HashMap<>();
+        for (StackModel.Service service : stack.services()) {
+            specs.put(
+                    service.name(), JsonView.read(StackApi.json(service.spec()).getBytes(UTF_8)));
+        }
+        return specs;
+    }
+
+    private static JsonView spec(StackModel stack, String service) throws IOException {
+        return Objects.requireNonNull(specs(stack).get(service));
+    }
+
+    private static String describe(StackModel stack) throws IOException {
+        List<String> mounts = new ArrayList<>();
+        for (StackModel.Service service : stack.services()) {
+            String key = service.name().substring("app_".length());
+            JsonView container = spec(stack, service.name()).at("TaskTemplate", "ContainerSpec");
+            container
+                    .list("Mounts")
+                    .forEach(mount -> mounts.add(String.join(
+                                    " ",
+                                    key,
+                                    mount.text("Target"),
+                                    mount.flag("ReadOnly") ? "ro" : "rw",
+                                    mount.text("VolumeOptions", "Labels", "io.skep.files"),
+                                    mount.text("VolumeOptions", "Subpath"))
+                            .strip()));
+            container
+                    .list("Configs")
+                    .forEach(config -> mounts.add(key + " " + config.text("File", "Name") + " config "
+                            + Long.toOctalString(config.number("File", "Mode"))));
+        }
+        return String.join("; ", mounts);
+    }
+}

@@ -1,0 +1,5 @@
+/** The label {@code io.skep.aliases}: DNS names of a service that change without replacing its tasks. */
+@NullMarked
+package io.skep.control.alias;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,232 @@
+package io.skep.control.bind;
+
+import io.skep.common.MountLabels;
+import io.skep.control.model.Constraints;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumeObstacle.Choice;
+import io.skep.control.volume.VolumePlacement;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Transaction;
+import io.skep.wire.BindSource;
+import io.skep.wire.BindSource.Presence;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides on which nodes the sources of a task's bind mounts let it run, and words the reasons.
+ *
+ * <p>A node counts as having a source until it is known to lack it. A source is created only when every candidate is
+ * known to lack one, and no other node has ever had this one. The tasks of a global service have one candidate each, so
+ * the other nodes do not count for them.
+ */
+public final class BindPlacement {
+    /** Starts each reason. */
+    static final String SUBJECT = "bind source ";
+
+    private final ClusterState state;
+    private final Task task;
+    private final boolean preassigned;
+    private final List<String> paths;
+    private final List<String> near;
+    private final List<String> creatable;
+    private final Map<String, List<Node>> holders = new HashMap<>();
+
+    public BindPlacement(ClusterState state, Task task) {
+        Map<String, String> labels = BindSources.applyTo(state, task) ? BindSources.labels(state, task) : Map.of();
+        this.state = state;
+        this.task = task;
+        this.preassigned = task.getSlot() == 0 && !task.getNodeId().isEmpty();
+        this.paths = BindSources.of(state, task);
+        this.near = BindSources.listed(labels, MountLabels.NEAR_BINDS);
+        this.creatable = BindSources.listed(labels, MountLabels.CREATED_BINDS);
+    }
+
+    /** The IDs of the nodes that a task may take, or else the reason why it takes none. */
+    public record Selection(
+            Predicate<String> allows, @Nullable VolumeObstacle obstacle) {
+        public static final Selection ANY = new Selection(_ -> true, null);
+    }
+
+    /** Selects among the nodes that could run the task apart from its bind mounts. */
+    public Selection select(List<String> candidateIds) {
+        List<Node> candidates = candidateIds.stream()
+                .<Node>mapMulti((id, found) -> {
+                    Node node = state.nodes().get(id);
+                    if (node != null) {
+                        found.accept(node);
+                    }
+                })
+                .toList();
+        List<Node> chosen = candidates.stream()
+                .filter(node -> tie(node) == null && missing(node).isEmpty())
+                .toList();
+        if (chosen.isEmpty()) {
+            chosen = candidates.stream().filter(node -> obstacle(node) == null).toList();
+        }
+        if (chosen.isEmpty()) {
+            // The same reason at every attempt, so that the status is not rewritten.
+            return new Selection(
+                    _ -> false,
+                    candidates.stream()
+                            .min(Comparator.comparingInt(
+                                            (Node node) -> missing(node).size())
+                                    .thenComparing(Node::getId))
+                            .map(this::obstacle)
+                            .orElse(null));
+        }
+        long most = chosen.stream().mapToLong(this::nearCount).max().orElseThrow();
+        return new Selection(
+                chosen.stream()
+                        .filter(node -> nearCount(node) == most)
+                        .map(Node::getId)
+                        .collect(Collectors.toSet())::contains,
+                null);
+    }
+
+    /** Returns why a task that moves to a node would miss data which it has elsewhere, or null. */
+    public @Nullable String rejection(Node node) {
+        VolumeObstacle tie = tie(node);
+        if (tie != null) {
+            return tie.cause();
+        }
+        return missing(node).stream()
+                .filter(path -> !holders(path).isEmpty())
+                .map(path -> SUBJECT + path + " does not exist there")
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Records that a node, which {@link #select} returned, creates the sources that it lacks. */
+    public void claim(Transaction transaction, String nodeId) {
+        for (String path : missing(transaction.state().nodes().get(nodeId))) {
+            BindSources.change(
+                    transaction,
+                    nodeId,
+                    path,
+                    source -> source.setPresence(Presence.CREATING).setCreated(!preassigned));
+        }
+    }
+
+    private List<String> missing(@Nullable Node node) {
+        return paths.stream()
+                .filter(path -> BindSources.on(node, path).getPresence() == Presence.MISSING)
+                .toList();
+    }
+
+    private long nearCount(Node node) {
+        return near.stream().filter(path -> has(BindSources.on(node, path))).count();
+    }
+
+    private static boolean has(BindSource source) {
+        return source.getPresence() == Presence.PRESENT || source.getPresence() == Presence.CREATING;
+    }
+
+    /** Returns the nodes that have or had a path, unless the service is kept off them and never ran there. */
+    private List<Node> holders(String path) {
+        return holders.computeIfAbsent(
+                path,
+                _ -> state.nodes().values().stream()
+                        .filter(node -> !preassigned || node.getId().equals(task.getNodeId()))
+                        .filter(node -> has(BindSources.on(node, path))
+                                || (BindSources.on(node, path).getSeen() && !isTemporary(path)))
+                        .filter(node -> satisfiesConstraints(node) || hasRunOn(node))
+                        .toList());
+    }
+
+    /** A reboot may delete these. */
+    private static boolean isTemporary(String path) {
+        return path.startsWith("/tmp/") || path.startsWith("/var/tmp/");
+    }
+
+    private boolean satisfiesConstraints(Node node) {
+        return Constraints.match(Constraints.of(task.getSpec().getPlacement()), node);
+    }
+
+    private boolean hasRunOn(Node node) {
+        return state.tasksOfService(task.getServiceId()).stream()
+                .anyMatch(other -> other.getNodeId().equals(node.getId()));
+    }
+
+    /** Returns the obstacle of a source that was created on another node, or null. */
+    private @Nullable VolumeObstacle tie(Node node) {
+        for (String path : paths) {
+            List<Node> creators = holders(path).stream()
+                    .filter(holder -> BindSources.on(holder, path).getCreated()
+                            && BindSources.on(holder, path).getPresence() != Presence.MISSING
+                            && satisfiesConstraints(holder))
+                    .toList();
+            if (!creators.isEmpty() && !isPinned(path) && creators.stream().noneMatch(same(node))) {
+                return new VolumeObstacle(
+                        SUBJECT + path + " was created on node " + names(creators) + ", which cannot run this task now",
+                        List.of(
+                                new Choice("make that node available", ""),
+                                new Choice("copy the data to another node and constrain the service to it", "")));
+            }
+        }
+        return null;
+    }
+
+    /** The owner of a backed-up bind has its data, also after a restore on another node. */
+    private boolean isPinned(String path) {
+        return VolumePlacement.of(state, task).volumes().stream()
+                .anyMatch(volume -> volume.getHostPath().equals(path));
+    }
+
+    private static Predicate<Node> same(Node node) {
+        return other -> other.getId().equals(node.getId());
+    }
+
+    /** Returns why the task cannot run on a node even if that creates the sources it lacks, or null. */
+    private @Nullable VolumeObstacle obstacle(Node node) {
+        VolumeObstacle tie = tie(node);
+        if (tie != null) {
+            return tie;
+        }
+        for (String path : missing(node)) {
+            String reason = whyNotCreated(node, path);
+            if (reason != null) {
+                return new VolumeObstacle(
+                        SUBJECT + path + " does not exist on any node that can run this task, and is not created,"
+                                + " because " + reason,
+                        List.of(new Choice("put it on such a node; the task then starts within a minute", "")));
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String whyNotCreated(Node node, String path) {
+        if (MountLabels.isSystemPath(path)) {
+            return "it is a system path";
+        } else if (state.nodes().values().stream()
+                .anyMatch(any -> BindSources.on(any, path).getShared())) {
+            return "it is on a shared file system";
+        }
+        List<Node> having = holders(path).stream()
+                .filter(holder -> has(BindSources.on(holder, path)))
+                .toList();
+        if (!having.isEmpty()) {
+            return "node " + names(having) + " has it";
+        } else if (!holders(path).isEmpty()) {
+            return "node " + names(holders(path)) + " had it before; check that its disk is mounted";
+        } else if (!creatable.contains(path)) {
+            return "the service does not allow that";
+        }
+        return NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS
+                ? "only nodes with the current Skep create one"
+                : null;
+    }
+
+    private static String names(List<Node> nodes) {
+        return nodes.stream().map(DisplayFormat::name).sorted().limit(3).collect(Collectors.joining(", "));
+    }
+}

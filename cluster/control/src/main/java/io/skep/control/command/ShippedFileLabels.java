@@ -1,0 +1,37 @@
+package io.skep.control.command;
+
+import io.skep.common.files.ShippedFiles;
+import io.skep.control.model.InvalidLabel;
+import io.skep.wire.Mount;
+import io.skep.wire.ServiceSpec;
+import java.util.List;
+import java.util.Map;
+
+/** Validates the labels of {@link ShippedFiles} on a service's mounts. */
+final class ShippedFileLabels {
+    private ShippedFileLabels() {}
+
+    static void check(ServiceSpec spec) {
+        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
+            Map<String, String> labels = mount.getVolumeOptions().getLabelsMap();
+            String tree = labels.get(ShippedFiles.TREE);
+            if (tree == null) {
+                continue;
+            }
+            for (String key : List.of(ShippedFiles.TREE, ShippedFiles.SEED)) {
+                String value = labels.getOrDefault(key, tree);
+                if (!ShippedFiles.isDigest(value)) {
+                    throw InvalidLabel.of(key, value, "expected a digest that skep stack deploy has set");
+                }
+            }
+            String counter = labels.getOrDefault(ShippedFiles.OVERWRITE, "0");
+            if (!counter.matches("[0-9]{1,18}")) {
+                throw InvalidLabel.of(ShippedFiles.OVERWRITE, counter, "expected a number");
+            }
+            if (!spec.getAnnotations().containsLabels("com.docker.stack.namespace")) {
+                throw InvalidLabel.of(
+                        ShippedFiles.TREE, tree, "shipped files belong to a stack, and the service is in none");
+            }
+        }
+    }
+}

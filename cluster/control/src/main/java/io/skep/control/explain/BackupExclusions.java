@@ -1,0 +1,69 @@
+package io.skep.control.explain;
+
+import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.Service;
+import io.skep.wire.VolumeRecord;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Finds the volumes that a change of a service takes out of the backups. */
+public final class BackupExclusions {
+    private static final int WARNINGS_MAX = 10;
+
+    private BackupExclusions() {}
+
+    /** Returns a warning for each of the service's volumes that had backups before the change, and gets none now. */
+    public static List<String> warnings(ClusterState before, ClusterState after, Service service) {
+        return Stream.concat(switchedOff(before, after, service).stream(), unlisted(before, service))
+                .toList();
+    }
+
+    /** A deploy removes a label that is not in the stack's file. */
+    private static Stream<String> unlisted(ClusterState before, Service service) {
+        Service former = before.services().get(service.getId());
+        if (former == null) {
+            return Stream.empty();
+        }
+        return BackupMounts.targets(former.getSpec().getAnnotations()).stream()
+                .filter(target -> !BackupMounts.lists(service.getSpec().getAnnotations(), target))
+                .limit(WARNINGS_MAX)
+                .map(target -> target + " is no longer in the label " + BackupMounts.LABEL
+                        + ": a bind there leaves the backups, and the next task"
+                        + " starts without the data of an image's volume. Add it again if its data matters");
+    }
+
+    private static List<String> switchedOff(ClusterState before, ClusterState after, Service service) {
+        List<VolumeRecord> backedUp = VolumeRecords.mounts(after, service).stream()
+                .map(NamedMount::name)
+                .distinct()
+                .map(name -> before.volumes().get(name))
+                .filter(Objects::nonNull)
+                .filter(VolumeRecord::hasLastBackup)
+                .toList();
+        if (backedUp.isEmpty()) {
+            return List.of();
+        }
+        BackupLabels labelsBefore = new BackupLabels(before);
+        BackupLabels labelsAfter = new BackupLabels(after);
+        return backedUp.stream()
+                .filter(volume -> !isOff(labelsBefore, volume))
+                .map(VolumeRecord::getName)
+                .filter(name -> {
+                    VolumeRecord now = after.volumes().get(name);
+                    return now == null || isOff(labelsAfter, now);
+                })
+                .limit(WARNINGS_MAX)
+                .map(name -> "volume " + name + " is no longer backed up, because of the label " + NamedMount.LABEL
+                        + "=ephemeral or io.skep.backup=off; remove the label if its data matters")
+                .toList();
+    }
+
+    private static boolean isOff(BackupLabels labels, VolumeRecord volume) {
+        return labels.mode(volume).equals("off");
+    }
+}

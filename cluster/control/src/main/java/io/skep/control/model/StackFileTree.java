@@ -1,0 +1,95 @@
+package io.skep.control.model;
+
+import io.skep.common.files.ShippedFiles;
+import io.skep.store.ClusterState;
+import io.skep.wire.Annotations;
+import io.skep.wire.Config;
+import io.skep.wire.Mount;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** A shipped file tree of a stack. The static methods find those that a cluster state refers to. */
+public record StackFileTree(String stack, String digest) {
+    /** The label of a config that keeps a comma-separated list of trees from being removed. */
+    public static final String KEEP_LABEL = "io.skep.files.keep";
+
+    private static final String STACK_LABEL = "com.docker.stack.namespace";
+    private static final Comparator<StackFileTree> ORDER =
+            Comparator.comparing(StackFileTree::stack).thenComparing(StackFileTree::digest);
+
+    /** Returns all trees that the managers must keep. Reads all tasks. */
+    public static Set<StackFileTree> of(ClusterState state) {
+        Set<StackFileTree> trees = ofSpecs(state);
+        trees.addAll(ofTasks(state.tasks().values()));
+        return trees;
+    }
+
+    /** Returns the trees of the services, of their previous specs and of the stacks' rollback records. */
+    public static Set<StackFileTree> ofSpecs(ClusterState state) {
+        Set<StackFileTree> trees = new TreeSet<>(ORDER);
+        for (Service service : state.services().values()) {
+            for (ServiceSpec spec : List.of(service.getSpec(), service.getPreviousSpec())) {
+                addMounted(trees, spec.getAnnotations(), spec.getTask());
+            }
+        }
+        for (Config config : state.configs().values()) {
+            Annotations annotations = config.getSpec().getAnnotations();
+            for (String digest : annotations.getLabelsOrDefault(KEEP_LABEL, "").split(",", -1)) {
+                add(trees, annotations, digest);
+            }
+        }
+        return trees;
+    }
+
+    /** Returns the trees that every new task of a service needs. A seed is needed only once. */
+    public static Set<StackFileTree> required(ClusterState state) {
+        Set<StackFileTree> trees = new TreeSet<>(ORDER);
+        for (Service service : state.services().values()) {
+            for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
+                add(
+                        trees,
+                        service.getSpec().getAnnotations(),
+                        mount.getVolumeOptions().getLabelsOrDefault(ShippedFiles.TREE, ""));
+            }
+        }
+        return trees;
+    }
+
+    /** Returns the trees of the tasks that have not ended. */
+    public static Set<StackFileTree> ofTasks(Collection<Task> tasks) {
+        Set<StackFileTree> trees = new TreeSet<>(ORDER);
+        for (Task task : tasks) {
+            if (!TaskStates.isTerminal(task)) {
+                addMounted(trees, task.getServiceAnnotations(), task.getSpec());
+            }
+        }
+        return trees;
+    }
+
+    /** Returns the names of the trees' stacks, for a message. */
+    public static String stacks(Collection<StackFileTree> trees) {
+        List<String> names =
+                trees.stream().map(StackFileTree::stack).distinct().sorted().toList();
+        return (names.size() == 1 ? "stack " : "stacks ") + String.join(", ", names);
+    }
+
+    private static void addMounted(Set<StackFileTree> trees, Annotations service, TaskSpec task) {
+        for (Mount mount : task.getContainer().getMountsList()) {
+            ShippedFiles.trees(mount.getVolumeOptions().getLabelsMap()).forEach(digest -> add(trees, service, digest));
+        }
+    }
+
+    private static void add(Set<StackFileTree> trees, Annotations owner, String digest) {
+        String stack = owner.getLabelsOrDefault(STACK_LABEL, "");
+        if (!stack.isEmpty() && ShippedFiles.isDigest(digest)) {
+            trees.add(new StackFileTree(stack, digest));
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package io.skep.control.volume;
+
+import io.skep.common.Digests;
+import io.skep.common.MountLabels;
+import io.skep.common.files.ShippedFiles;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.VolumeRecord;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names the anonymous volumes of services with the label {@value MountLabels#VOLUMES}, so that they outlive a task.
+ *
+ * <p>The name follows from the service's name, the slot and the mount target. It appears only in the assignment that a
+ * node receives, so the stored task still equals its service's spec. A node that has the data in an anonymous volume
+ * renames that volume, also while its container runs.
+ */
+public final class AnonymousVolumes {
+    private static final Pattern PLAIN_TARGET = Pattern.compile("(/[a-zA-Z0-9_.]+)+");
+    private static final int TARGET_LENGTH_MAX = 64;
+    private static final int HASH_BYTES = 4;
+
+    private AnonymousVolumes() {}
+
+    /** Returns whether a mount is an anonymous volume in which a task can keep data of its own. */
+    public static boolean isKeepable(Mount mount) {
+        return mount.getType() == Mount.Type.VOLUME
+                && mount.getSource().isEmpty()
+                && !mount.getReadonly()
+                && !mount.getTarget().contains("{{")
+                && NamedMount.isLocal(mount)
+                && mount.getVolumeOptions().getDriverConfig().getOptionsCount() == 0
+                && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE);
+    }
+
+    /** Returns the name of a kept volume. Slot 0 gives the name that a global service uses on each node. */
+    public static String name(String service, long slot, String target) {
+        return service + (slot == 0 ? "" : "." + slot) + ".anonymous" + words(target);
+    }
+
+    /** Turns a path into a part of a volume name, which differs for each path. */
+    static String words(String absolutePath) {
+        String path = MountLabels.normalized(absolutePath);
+        String words = path.replaceAll("[^a-zA-Z0-9_.]", "-");
+        if (words.length() > TARGET_LENGTH_MAX || !PLAIN_TARGET.matcher(path).matches()) {
+            words = words.substring(0, Math.min(words.length(), TARGET_LENGTH_MAX)) + "."
+                    + HexFormat.of()
+                            .formatHex(Digests.sha256().digest(path.getBytes(StandardCharsets.UTF_8)), 0, HASH_BYTES);
+        }
+        return words;
+    }
+
+    /** Returns a task as its node gets it: with the names of the anonymous volumes that it keeps. */
+    public static Task named(Task task) {
+        boolean perNode = task.getSlot() == 0
+                && MountLabels.keepsVolumes(task.getServiceAnnotations().getLabelsMap());
+        if (!perNode && task.getVolumeClaimsCount() == 0) {
+            return task;
+        }
+        Task.Builder named = task.toBuilder();
+        BackupMounts.imageVolumes(task.getSpec(), task.getServiceAnnotations()).stream()
+                .filter(mount -> VolumeRecords.claim(
+                                task, name(task.getServiceAnnotations().getName(), task.getSlot(), mount.getTarget()))
+                        != null)
+                .forEach(named.getSpecBuilder().getContainerBuilder()::addMounts);
+        for (Mount.Builder mount : named.getSpecBuilder().getContainerBuilder().getMountsBuilderList()) {
+            Mount given = mount.build();
+            if (isKeepable(given) && !NamedMount.label(given).equals(NamedMount.EPHEMERAL)) {
+                String name = name(task.getServiceAnnotations().getName(), task.getSlot(), given.getTarget());
+                if (perNode || VolumeRecords.claim(task, name) != null) {
+                    mount.setSource(name).getVolumeOptionsBuilder().putLabels(MountLabels.KEPT_ANONYMOUS, "kept");
+                }
+            }
+        }
+        return named.build();
+    }
+
+    /** Returns whether a node can turn an anonymous volume into a named one. */
+    static boolean canTakeOver(@Nullable Node node) {
+        return node != null && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+    }
+
+    /**
+     * Writes the record of a slot's volume. Its data is that of the slot's latest task.
+     *
+     * @param tasks the slot's assigned tasks that have this mount, including terminated ones
+     * @param needed whether a task waits to be scheduled with the volume
+     */
+    static void adopt(
+            Transaction transaction, VolumeRecord.Builder volume, NamedMount mount, List<Task> tasks, boolean needed) {
+        ClusterState state = transaction.state();
+        Task latest = tasks.stream()
+                .filter(task -> hasStarted(task) || !TaskStates.isTerminal(task))
+                .max(Comparator.comparing(AnonymousVolumes::hasStarted)
+                        .thenComparing(TaskStates::createdAt)
+                        .thenComparing(Task::getId))
+                .orElse(null);
+        if (latest == null || !canTakeOver(state.nodes().get(latest.getNodeId())) || lacks(latest, mount)) {
+            // The node may be upgraded, or report the volume, before the task is replaced.
+            if (latest == null || needed) {
+                transaction.put(Kind.VOLUME, volume.build());
+            }
+            return;
+        }
+        volume.setNodeId(latest.getNodeId())
+                .setNodeName(VolumeRecords.nodeName(state, latest.getNodeId()))
+                .setData(hasStarted(latest) ? VolumeRecord.Data.ESTABLISHED : VolumeRecord.Data.NEW);
+        // Any other task has an anonymous volume of its own, and is replaced.
+        VolumeAdoption.claim(
+                transaction,
+                transaction.put(Kind.VOLUME, volume.build()),
+                tasks,
+                task -> task.getId().equals(latest.getId()));
+    }
+
+    /** A label may list a path at which the image has no volume. */
+    private static boolean lacks(Task task, NamedMount mount) {
+        return hasStarted(task)
+                && BackupMounts.imageVolumes(task.getSpec(), task.getServiceAnnotations())
+                        .contains(mount.mount())
+                && task.getStatus().getContainer().getAnonymousVolumesList().stream()
+                        .noneMatch(volume -> MountLabels.normalized(volume.getTarget())
+                                .equals(mount.mount().getTarget()));
+    }
+
+    private static boolean hasStarted(Task task) {
+        return VolumeEnforcer.hasRun(task)
+                || (task.getStatus().getState() == TaskState.SHUTDOWN
+                        && !task.getStatus().getContainer().getContainerId().isEmpty());
+    }
+}

@@ -1,0 +1,153 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Annotations;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the label {@value BackupMounts#LABEL}: copies it to a service's tasks, so that it restarts none, and creates
+ * and removes the records of binds.
+ *
+ * <p>A bind gets its record once a task has started with it, which shows the node that has the data, and only while all
+ * tasks are on that node. It ignores the transaction's budget, because {@link VolumePinner} must not get ahead of it.
+ */
+public final class BackupMountPinner implements Loop {
+    private final IdSource ids;
+    private final Set<String> relabelledServices = new TreeSet<>();
+    private final Set<String> servicesToCheck = new TreeSet<>();
+    private final Set<String> unlistedBinds = new TreeSet<>();
+
+    public BackupMountPinner(ClusterState state, IdSource ids) {
+        this.ids = ids;
+        state.services().values().stream()
+                .filter(service -> !binds(service).isEmpty())
+                .forEach(service -> servicesToCheck.add(service.getId()));
+    }
+
+    private static List<NamedMount> binds(Service service) {
+        return service.getSpec().getAnnotations().containsLabels(BackupMounts.LABEL)
+                ? NamedMount.of(service, 1).stream().filter(NamedMount::isBind).toList()
+                : List.of();
+    }
+
+    private static String label(Annotations service) {
+        return service.getLabelsOrDefault(BackupMounts.LABEL, "");
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (event.before() instanceof Service before && event.after() instanceof Service after) {
+            if (!label(before.getSpec().getAnnotations())
+                    .equals(label(after.getSpec().getAnnotations()))) {
+                relabelledServices.add(after.getId());
+                servicesToCheck.add(after.getId());
+            }
+            binds(before).forEach(bind -> unlistedBinds.add(bind.name()));
+            binds(after).forEach(bind -> unlistedBinds.remove(bind.name()));
+        } else if (event.after() instanceof Task task) {
+            check(task);
+        } else if (event.before() instanceof Node before
+                && event.after() instanceof Node after
+                && before.getDescription().getFeatureLevel()
+                        != after.getDescription().getFeatureLevel()) {
+            state.tasksOfNode(after.getId()).forEach(this::check);
+        }
+    }
+
+    private void check(Task task) {
+        if (task.getServiceAnnotations().containsLabels(BackupMounts.LABEL)) {
+            servicesToCheck.add(task.getServiceId());
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        for (String name : unlistedBinds) {
+            VolumeRecord volume = transaction.state().volumes().get(name);
+            // A restore must not be cut off, so its record stays until "skep volume rm".
+            if (volume != null && !volume.getHostPath().isEmpty() && !volume.hasHold()) {
+                transaction.remove(Kind.VOLUME, name);
+            }
+        }
+        unlistedBinds.clear();
+        for (String id : servicesToCheck) {
+            Service service = transaction.state().services().get(id);
+            if (service != null) {
+                if (relabelledServices.contains(id)) {
+                    relabel(transaction, service);
+                }
+                binds(service).forEach(bind -> pin(transaction, service, bind));
+            }
+        }
+        servicesToCheck.clear();
+        relabelledServices.clear();
+    }
+
+    /** Includes the terminated tasks, of which the latest may have a slot's anonymous volume. */
+    private static void relabel(Transaction transaction, Service service) {
+        String label = label(service.getSpec().getAnnotations());
+        for (Task task : List.copyOf(transaction.state().tasksOfService(service.getId()))) {
+            if (!label(task.getServiceAnnotations()).equals(label)) {
+                Task.Builder changed = task.toBuilder();
+                if (label.isEmpty()) {
+                    changed.getServiceAnnotationsBuilder().removeLabels(BackupMounts.LABEL);
+                } else {
+                    changed.getServiceAnnotationsBuilder().putLabels(BackupMounts.LABEL, label);
+                }
+                transaction.put(Kind.TASK, changed.build());
+            }
+        }
+    }
+
+    private void pin(Transaction transaction, Service service, NamedMount bind) {
+        ClusterState state = transaction.state();
+        if (state.volumes().get(bind.name()) != null) {
+            return;
+        }
+        List<Task> tasks = state.tasksOfService(service.getId()).stream()
+                .filter(task -> VolumeAdoption.isAssigned(task)
+                        && !TaskStates.isStopped(state, task)
+                        && NamedMount.of(task).stream()
+                                .anyMatch(mount -> mount.name().equals(bind.name())))
+                .toList();
+        List<String> nodeIds = tasks.stream().map(Task::getNodeId).distinct().toList();
+        Node node = nodeIds.size() == 1 ? state.nodes().get(nodeIds.getFirst()) : null;
+        if (node == null
+                || NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS
+                || tasks.stream().noneMatch(VolumeEnforcer::hasRun)) {
+            return;
+        }
+        VolumeRecord volume = VolumeRecord.newBuilder()
+                .setName(bind.name())
+                .setUid(ids.nextId())
+                .setGeneration(1)
+                .setStack(service.getSpec().getAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, ""))
+                .setHostPath(bind.hostPath())
+                .setNodeId(node.getId())
+                .setNodeName(VolumeRecords.nodeName(state, node.getId()))
+                .setData(VolumeRecord.Data.ESTABLISHED)
+                .build();
+        VolumeAdoption.claim(transaction, transaction.put(Kind.VOLUME, volume), tasks, _ -> true);
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return null;
+    }
+}

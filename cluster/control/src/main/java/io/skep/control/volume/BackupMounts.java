@@ -1,0 +1,119 @@
+package io.skep.control.volume;
+
+import io.skep.common.MountLabels;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.wire.Annotations;
+import io.skep.wire.Mount;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.TaskSpec;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the service label {@value #LABEL}, which lists the targets of the binds and anonymous volumes to back up.
+ *
+ * <p>Each gets the record of a pinned volume, and with it a volume's jobs, owner and generations. A target that the
+ * spec does not mount stands for a volume of the image, and is kept as {@link AnonymousVolumes} describes. The record
+ * of a bind has the path on the host; {@link BackupMountPinner} creates it.
+ */
+public final class BackupMounts {
+    public static final String LABEL = "io.skep.backup.mounts";
+
+    /** Sockets, and the host's files that hold no application data. */
+    private static final Pattern SYSTEM_PATH = Pattern.compile(".*\\.sock(et)?|/(dev|proc|sys|run|var/run)(/.*)?"
+            + "|/etc/(localtime|timezone|hosts|hostname|resolv\\.conf|machine-id)");
+
+    /** Disks that are mounted below the system directories. */
+    private static final Pattern DATA_PATH = Pattern.compile("(/var)?/run/(media|mnt)/.*");
+
+    private BackupMounts() {}
+
+    /** Returns the normalized targets in a service's label. */
+    public static List<String> targets(Annotations service) {
+        return service.containsLabels(LABEL)
+                ? entries(service).stream()
+                        .map(MountLabels::normalized)
+                        .distinct()
+                        .toList()
+                : List.of();
+    }
+
+    private static List<String> entries(Annotations service) {
+        return MountLabels.entries(service.getLabelsMap(), LABEL).stream()
+                .map(String::strip)
+                .filter(entry -> !entry.isEmpty())
+                .toList();
+    }
+
+    public static boolean lists(Annotations service, String target) {
+        return service.containsLabels(LABEL) && targets(service).contains(MountLabels.normalized(target));
+    }
+
+    /** Returns an anonymous volume for each listed target that a spec does not mount. */
+    static List<Mount> imageVolumes(TaskSpec spec, Annotations service) {
+        return targets(service).stream()
+                .filter(target -> spec.getContainer().getMountsList().stream()
+                        .noneMatch(mount ->
+                                MountLabels.normalized(mount.getTarget()).equals(target)))
+                .map(target -> Mount.newBuilder()
+                        .setType(Mount.Type.VOLUME)
+                        .setTarget(target)
+                        .build())
+                .toList();
+    }
+
+    public static boolean isSystemPath(String path) {
+        String normalized = MountLabels.normalized(path);
+        return SYSTEM_PATH.matcher(normalized).matches()
+                && !DATA_PATH.matcher(normalized).matches();
+    }
+
+    /** Returns whether a mount is a bind that the label can back up. */
+    public static boolean isDataBind(Mount mount) {
+        String source = mount.getSource();
+        return mount.getType() == Mount.Type.BIND
+                && !mount.getReadonly()
+                && source.startsWith("/")
+                && !source.contains("{{")
+                && !MountLabels.normalized(source).equals("/")
+                && !isSystemPath(source);
+    }
+
+    /** Returns the name of the record of a service's bind. */
+    public static String bindName(String service, String source) {
+        return service + ".bind" + AnonymousVolumes.words(source);
+    }
+
+    /**
+     * Checks the label of a service.
+     *
+     * @throws CommandException if it lists something that it cannot back up
+     */
+    static void check(ServiceSpec spec) {
+        for (String target : entries(spec.getAnnotations())) {
+            if (spec.hasGlobal() || spec.hasGlobalJob() || spec.hasReplicatedJob()) {
+                throw invalid(target, "only the mounts of a replicated service can be backed up");
+            } else if (!target.startsWith("/")
+                    || target.contains("{{")
+                    || MountLabels.normalized(target).equals("/")) {
+                throw invalid(target, "list the absolute paths of mounts in the container, separated by commas");
+            }
+        }
+        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
+            if (lists(spec.getAnnotations(), mount.getTarget())
+                    && !isDataBind(mount)
+                    && !AnonymousVolumes.isKeepable(mount)) {
+                throw invalid(
+                        mount.getTarget(),
+                        "list only anonymous volumes, and writable binds of a fixed path with data; a named volume is"
+                                + " backed up once it is pinned");
+            }
+        }
+    }
+
+    private static CommandException invalid(String target, String advice) {
+        return new CommandException(
+                Code.INVALID_ARGUMENT, "invalid value \"" + target + "\" for label " + LABEL + ": " + advice);
+    }
+}

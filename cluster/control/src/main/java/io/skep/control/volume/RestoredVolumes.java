@@ -1,0 +1,115 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.volume.VolumeObstacle.Choice;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.RestoredGenerations;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for a pinned volume whose record comes from a backup of the cluster state, and so may name an owner whose
+ * copy has become stale since. No task starts until the surviving nodes have reported their copies to
+ * {@link NewerCopies}.
+ */
+public final class RestoredVolumes {
+
+    private RestoredVolumes() {}
+
+    /**
+     * Returns a record of a backup as the restored cluster starts with it.
+     *
+     * @param lost an upper bound of how long the cluster ran after the backup
+     */
+    public static VolumeRecord restore(VolumeRecord volume, Duration lost) {
+        // A move, restore or deletion that was pending in the backup could now destroy newer data on a surviving node.
+        VolumeRecord.Builder idle = volume.toBuilder().clearMove().clearJob().clearHold();
+        idle.getStaleCopiesBuilderList().forEach(copy -> copy.clearExpiresAt().clearDeleting());
+        if (volume.getKind() == VolumeRecord.Kind.PINNED) {
+            // Without an owner, no node had this generation yet.
+            long known = volume.getGeneration() - (volume.getNodeId().isEmpty() ? 1 : 0);
+            idle.getRestoredBuilder()
+                    .setInBackup(known)
+                    .setNewest(known)
+                    // A generation takes longer than a second, so no number ever stands for two different copies.
+                    .setNext(nextGeneration(volume) + lost.toSeconds())
+                    .clearUsed();
+        }
+        return idle.build();
+    }
+
+    static long nextGeneration(VolumeRecord volume) {
+        return Math.max(volume.getGeneration() + 1, volume.getRestored().getNext());
+    }
+
+    /** Returns whether the record is restored, and neither a task nor an administrator has relied on it since. */
+    static boolean isUnused(VolumeRecord volume) {
+        RestoredGenerations restored = volume.getRestored();
+        return volume.getGeneration() < restored.getNext() && !restored.getUsed();
+    }
+
+    static VolumeRecord used(VolumeRecord volume) {
+        return isUnused(volume)
+                ? volume.toBuilder()
+                        .setRestored(volume.getRestored().toBuilder().setUsed(true))
+                        .build()
+                : volume;
+    }
+
+    static boolean hasConflict(VolumeRecord volume) {
+        return volume.getAmbiguous()
+                && !volume.getRestored().getConflictNodeId().isEmpty();
+    }
+
+    /** Returns whether a task was assigned before the backup, and could now start without the scheduler's consent. */
+    static boolean mayStartUnchecked(VolumeRecord volume, Task task) {
+        return isUnused(volume) && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE;
+    }
+
+    /** Returns the sorted names of the nodes that may still report a newer copy of a volume. */
+    public static List<String> awaitedNodes(ClusterState state, VolumeRecord volume) {
+        return !isUnused(volume)
+                ? List.of()
+                : state.nodes().values().stream()
+                        .filter(RestoredVolumes::isAwaited)
+                        .map(DisplayFormat::name)
+                        .sorted()
+                        .toList();
+    }
+
+    private static boolean isAwaited(Node node) {
+        return node.getVolumesUnreported() && node.getStatus().getState() != NodeStatus.State.DOWN;
+    }
+
+    /** Returns why no task may start on a restored volume, or null. */
+    static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
+        String name = volume.getName();
+        String adopt = "skep volume adopt " + name + " --node NODE";
+        if (hasConflict(volume)) {
+            return new VolumeObstacle(
+                    "node " + VolumeRecords.nodeName(state, volume.getRestored().getConflictNodeId())
+                            + " has a copy of volume " + name + " that is newer than the restored cluster state, but"
+                            + " another copy may have writes that it lacks",
+                    new Choice(
+                            "choose one of the copies on "
+                                    + String.join(", ", VolumeRecords.holderNames(state, volume)),
+                            adopt));
+        }
+        List<String> awaited = awaitedNodes(state, volume);
+        if (awaited.isEmpty()) {
+            return null;
+        }
+        return new VolumeObstacle(
+                "node " + awaited.getFirst() + (awaited.size() > 1 ? " and " + (awaited.size() - 1) + " more" : "")
+                        + " may have a newer copy of volume " + name + " than the restored cluster state knows",
+                new Choice("wait until all nodes have reconnected or are down", ""),
+                new Choice("remove a node that is lost", "docker node rm NODE"),
+                new Choice("choose the copy to use", adopt));
+    }
+}

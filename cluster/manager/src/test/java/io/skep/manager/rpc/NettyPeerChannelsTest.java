@@ -1,0 +1,81 @@
+package io.skep.manager.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.skep.certs.swarm.NodeIdentity;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.certs.tls.TlsIdentity;
+import io.skep.manager.TestCluster;
+import io.skep.wire.NodeRole;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class NettyPeerChannelsTest {
+    private final RootCertificateAuthority root = RootCertificateAuthority.create(Instant.now());
+    private final Semaphore handshakes = new Semaphore(0);
+    private long nanos;
+
+    private final Deadline.Ticker ticker = new Deadline.Ticker() {
+        @Override
+        public long nanoTime() {
+            return nanos;
+        }
+    };
+
+    @Test
+    void aPeerThatFallsSilentAfterTheHandshakeIsDialledAgain() throws Exception {
+        EventLoopGroup loops = NetworkTransport.best().eventLoops(1, "test");
+        try (NettyPeerChannels peers = new NettyPeerChannels(identity("self"), loops, Runnable::run, ticker)) {
+            String address = "127.0.0.1:" + startSilentPeer(loops);
+            ManagedChannel first = peers.to("peer", address);
+            var _ = first.getState(true);
+            assertThat(handshakes.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(peers.to("peer", address)).isSameAs(first);
+
+            nanos += NettyPeerChannels.READY_TIMEOUT.toNanos();
+            var _ = peers.to("peer", address).getState(true);
+
+            assertThat(first.isShutdown()).isTrue();
+            assertThat(handshakes.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+        }
+    }
+
+    private TlsIdentity identity(String nodeId) throws Exception {
+        return TestCluster.identity(root, new NodeIdentity(nodeId, NodeRole.MANAGER, "cluster"));
+    }
+
+    /** Returns the port of a server that completes TLS handshakes, and sends nothing after them. */
+    private int startSilentPeer(EventLoopGroup loops) throws Exception {
+        SslContext tls = ManagerTls.server(identity("peer"));
+        Channel listener = new ServerBootstrap()
+                .group(loops)
+                .channel(NetworkTransport.best().serverChannel())
+                .childHandler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        SslHandler handler = tls.newHandler(channel.alloc());
+                        var _ = handler.handshakeFuture()
+                                .addListener(done -> handshakes.release(done.isSuccess() ? 1 : 0));
+                        channel.pipeline().addLast(handler);
+                    }
+                })
+                .bind(InetAddress.getLoopbackAddress(), 0)
+                .sync()
+                .channel();
+        return ((InetSocketAddress) listener.localAddress()).getPort();
+    }
+}

@@ -1,0 +1,39 @@
+package io.skep.engine.volume.shipped;
+
+import io.skep.common.EngineException;
+import io.skep.common.SharedVolumeTerms;
+import io.skep.common.files.ShippedFiles;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files that a mount asks for.
+ *
+ * @param seed fills an empty volume, and is written over its files for each higher overwrite counter
+ */
+public record ShippedVersion(String tree, @Nullable String seed, long overwrite) {
+    /** Returns the version that a mount's volume labels name, or null. */
+    public static @Nullable ShippedVersion of(Map<String, String> labels) {
+        List<String> trees = ShippedFiles.trees(labels);
+        if (trees.isEmpty()) {
+            return null;
+        }
+        String overwrite = labels.getOrDefault(ShippedFiles.OVERWRITE, "0");
+        if (!trees.stream().allMatch(ShippedFiles::isDigest) || !overwrite.matches("[0-9]{1,18}")) {
+            throw EngineException.invalid("invalid volume label " + ShippedFiles.TREE
+                    + ": expected the values that \"skep stack deploy\" sets; deploy the stack again");
+        }
+        return new ShippedVersion(trees.getLast(), labels.get(ShippedFiles.SEED), Long.parseLong(overwrite));
+    }
+
+    /** Returns whether labels are those of a volume that only caches a read-only tree. */
+    public static boolean isCache(Map<String, String> labels) {
+        return labels.containsKey(ShippedFiles.TREE) && "ephemeral".equals(labels.get(SharedVolumeTerms.LABEL));
+    }
+
+    /** Returns the seed, if there is one, and the tree. */
+    List<String> trees() {
+        return seed == null ? List.of(tree) : List.of(seed, tree);
+    }
+}

@@ -1,0 +1,146 @@
+package io.skep.engine.volume.shipped;
+
+import io.skep.common.files.FileTree;
+import io.skep.common.files.FileTree.Entry;
+import io.skep.common.files.FileTree.Kind;
+import io.skep.common.files.FileTreeReader;
+import io.skep.linux.FileStatus;
+import io.skep.linux.LinuxException;
+import io.skep.linux.OpenDirectory;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the entries of an index, in their order, with the files of a volume. */
+final class TreeComparison implements Closeable {
+    enum State {
+        /** The volume has this content. */
+        SAME,
+        /** The version has not changed the file since it was shipped, so its content was not read. */
+        SHIPPED,
+        NEW,
+        /** It was shipped before, and the application has deleted it. */
+        DELETED,
+        /** The volume has it as another version shipped it. */
+        OUTDATED,
+        /** The volume has other content, which was not shipped. */
+        CHANGED,
+        /** One of its parents is not a directory. */
+        BLOCKED
+    }
+
+    /**
+     * An entry and what the volume has at its path.
+     *
+     * @param mark of the volume's file
+     */
+    record Difference(
+            Entry entry,
+            State state,
+            @Nullable FileStatus status,
+            @Nullable FileMark mark) {}
+
+    private final VolumeFiles files;
+    private final boolean readsAll;
+    private final @Nullable InputStream previousIndex;
+    private @Nullable FileTreeReader previous;
+    private @Nullable Entry previousEntry;
+    private @Nullable String emptyDirectory;
+
+    /**
+     * Starts a comparison.
+     *
+     * @param previous the index that was applied last, if this node has it
+     * @param readsAll whether to read the files that are marked as the entry, too
+     */
+    TreeComparison(VolumeFiles files, @Nullable Path previous, boolean readsAll) throws IOException {
+        this.files = files;
+        this.readsAll = readsAll;
+        this.previousIndex = previous == null ? null : Files.newInputStream(previous);
+    }
+
+    /** Treats a directory as empty from now on, because a new one takes its place. */
+    void assumeEmpty(String directory) {
+        if (emptyDirectory == null || !VolumeFiles.isWithin(directory, emptyDirectory)) {
+            emptyDirectory = directory;
+        }
+    }
+
+    /** Compares an entry other than the root. */
+    Difference compare(Entry entry) throws IOException {
+        FileMark.checkInterrupted();
+        Entry before = previousAt(entry.path());
+        Difference absent = new Difference(entry, before == null ? State.NEW : State.DELETED, null, null);
+        if (emptyDirectory != null && VolumeFiles.isWithin(entry.path(), emptyDirectory)) {
+            return new Difference(entry, State.NEW, null, null);
+        }
+        String name = VolumeFiles.name(entry.path());
+        try {
+            OpenDirectory parent = files.find(VolumeFiles.parent(entry.path()));
+            FileStatus status = parent == null ? null : parent.find(name);
+            if (parent == null || status == null) {
+                return absent;
+            }
+            FileMark mark = FileMark.read(parent, name);
+            return new Difference(entry, state(entry, before, parent, status, mark), status, mark);
+        } catch (VolumeFiles.BlockedException e) {
+            return new Difference(entry, State.BLOCKED, null, null);
+        } catch (LinuxException e) {
+            // The application has just deleted or replaced the file.
+            if (e.errno() == LinuxException.ENOENT || e.errno() == LinuxException.EINVAL) {
+                return new Difference(entry, State.DELETED, null, null);
+            }
+            throw e;
+        }
+    }
+
+    private State state(
+            Entry entry, @Nullable Entry before, OpenDirectory parent, FileStatus status, @Nullable FileMark mark)
+            throws IOException {
+        if (status.isDirectory()) {
+            return entry.kind() == Kind.DIRECTORY ? State.SAME : State.CHANGED;
+        }
+        FileMark wanted = FileMark.of(entry);
+        if (!readsAll && wanted.equals(mark)) {
+            return State.SHIPPED;
+        }
+        if (status.isRegularFile()
+                && mark == null
+                && status.sizeBytes() != entry.size()
+                && (before == null || status.sizeBytes() != before.size())) {
+            return State.CHANGED;
+        }
+        FileMark actual = FileMark.measure(parent, VolumeFiles.name(entry.path()), status);
+        if (actual.hasContentOf(wanted)) {
+            return actual.equals(mark) && !actual.equals(wanted) ? State.OUTDATED : State.SAME;
+        }
+        // A file loses its mark when it is rewritten, even with the same content.
+        return actual.hasContentOf(mark) || (mark == null && before != null && actual.hasContentOf(FileMark.of(before)))
+                ? State.OUTDATED
+                : State.CHANGED;
+    }
+
+    private @Nullable Entry previousAt(String path) throws IOException {
+        if (previousIndex == null) {
+            return null;
+        }
+        if (previous == null) {
+            previous = new FileTreeReader(previousIndex);
+            previousEntry = previous.next();
+        }
+        while (previousEntry != null && FileTree.compare(previousEntry.path(), path) < 0) {
+            previousEntry = previous.next();
+        }
+        return previousEntry != null && previousEntry.path().equals(path) ? previousEntry : null;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (previousIndex != null) {
+            previousIndex.close();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package io.skep.api.system;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.manager.ClusterAccess;
+import io.skep.node.SwarmNode;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.NodeRole;
+import java.util.List;
+
+/** Reports the feature level that all managers support, so that a client can avoid what they would reject. */
+public final class FeatureEndpoints {
+    private final SwarmNode node;
+
+    /** Takes the node itself, because a caller's view of it may lack the managers. */
+    public FeatureEndpoints(SwarmNode node) {
+        this.node = node;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/features", _ -> {
+            int level = level(new ClusterProvider(node).cluster());
+            return Reply.json(JsonOut.object(out -> out.number("Level", level)));
+        });
+    }
+
+    private int level(ClusterAccess cluster) {
+        ClusterState state = cluster.read();
+        List<String> members = cluster.members().stream().map(Member::nodeId).toList();
+        String self = node.status().nodeId();
+        // This manager's description may date from before its upgrade.
+        int lowest = state.nodes().values().stream()
+                .filter(each -> !each.getId().equals(self)
+                        && (members.contains(each.getId()) || each.getSpec().getDesiredRole() == NodeRole.MANAGER))
+                .mapToInt(NodeCapabilities::featureLevel)
+                .reduce(FeatureLevel.CURRENT, Math::min);
+        // No manager can run below the level in use, whatever it last reported.
+        return Math.max(lowest, FeatureLevel.inUse(state));
+    }
+}

@@ -1,0 +1,105 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.common.files.FileTreeReader;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.VolumeStaging;
+import io.skep.engine.volume.shipped.VolumeDifferences;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.BooleanSupplier;
+
+/** Compares the index of a file tree with a pinned volume. A manager passes the request to the volume's owner. */
+final class VolumeComparisonEndpoints {
+    private static final String PATH = "/files/compare";
+
+    private VolumeComparisonEndpoints() {}
+
+    static void addToManager(Router router, ClusterProvider clusterProvider, BooleanSupplier isAdministrator) {
+        router.addStreamed(
+                "POST",
+                "/skep/volumes/{name}" + PATH,
+                call -> forward(call, clusterProvider, isAdministrator.getAsBoolean()));
+    }
+
+    static void addToNode(Router router, EngineProvider engineProvider) {
+        router.addStreamed("POST", LocalVolumeEndpoints.PATH + "/{name}" + PATH, call -> compare(call, engineProvider));
+    }
+
+    private static Reply forward(Call call, ClusterProvider clusterProvider, boolean administrator)
+            throws InterruptedException {
+        String name = ClusterVolumeEndpoints.name(call);
+        String stack = call.query("stack");
+        if (stack.isEmpty()) {
+            throw new ApiException(400, "stack is required: the stack that volume " + name + " belongs to");
+        }
+        ClusterState state = clusterProvider.cluster().read();
+        VolumeRecord volume = state.volumes().get(name);
+        // The caller was authorized for the stack. A digest reveals a file's content to whoever can guess it.
+        if (volume == null || volume.getNodeId().isEmpty() || !(administrator || isOfStack(state, volume, stack))) {
+            return reply(false, new VolumeDifferences(0, List.of()));
+        }
+        Node owner = state.nodes().get(volume.getNodeId());
+        if (owner == null) {
+            throw new ApiException(503, "the node of volume " + name + " was removed; see \"skep volume ls\"");
+        }
+        return new NodeVolumes(clusterProvider.cluster()).forward(call, owner, name + PATH, Router.InputMode.STREAMED);
+    }
+
+    /** An imported volume has no stack of its own. */
+    private static boolean isOfStack(ClusterState state, VolumeRecord volume, String stack) {
+        return volume.getStack().equals(stack)
+                || state.tasksOfVolume(volume.getName()).stream()
+                        .anyMatch(task -> stack.equals(
+                                task.getServiceAnnotations().getLabelsOrDefault("com.docker.stack.namespace", "")));
+    }
+
+    private static Reply compare(Call call, EngineProvider engineProvider) throws IOException, InterruptedException {
+        Volume volume = engineProvider.engine().volumes().find(call.path("name"));
+        if (volume == null
+                || !VolumeGeneration.appliesTo(volume)
+                || VolumeGeneration.hasLostData(volume)
+                || VolumeStaging.isEmpty(Path.of(volume.getMountpoint()))) {
+            return reply(false, new VolumeDifferences(0, List.of()));
+        }
+        // Hashing a large volume would block the carrier of a virtual thread.
+        FutureTask<VolumeDifferences> work =
+                new FutureTask<>(() -> VolumeDifferences.of(Path.of(volume.getMountpoint()), call.input()));
+        Thread.ofPlatform().daemon().name("volume-compare").start(work);
+        try {
+            return reply(true, work.get());
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            throw cause instanceof FileTreeReader.InvalidIndexException
+                    ? new ApiException(400, String.valueOf(cause.getMessage()))
+                    : new ApiException(500, "failed to read volume " + volume.getName() + ": " + cause.getMessage());
+        } finally {
+            work.cancel(true);
+        }
+    }
+
+    private static Reply reply(boolean exists, VolumeDifferences differences) {
+        return Reply.json(JsonOut.object(out -> {
+            out.flag("Exists", exists);
+            out.number("Count", differences.count());
+            out.array("Differences", differences.listed(), (item, file) -> {
+                item.text("Path", file.path());
+                item.text("Reason", file.missing() ? "missing" : "changed");
+                item.flag("Updatable", file.updatable());
+            });
+        }));
+    }
+}

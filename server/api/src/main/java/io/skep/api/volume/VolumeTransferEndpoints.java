@@ -1,0 +1,199 @@
+package io.skep.api.volume;
+
+import com.google.protobuf.ByteString;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Imports and exports the data of a volume, from and to the client or a directory of a node.
+ *
+ * <p>An import has two requests. The first assembles and verifies the data beside the volume, and can be repeated to
+ * resume. The second makes it the volume's data, and pins the volume to that node.
+ */
+final class VolumeTransferEndpoints {
+    private final ClusterProvider clusterProvider;
+
+    VolumeTransferEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    void addTo(Router router) {
+        router.addHijacking("POST", "/skep/volumes/{name}/import", this::receive);
+        router.add("POST", "/skep/volumes/{name}/import/commit", this::commit);
+        router.addHijacking("POST", "/skep/volumes/{name}/export", this::send);
+    }
+
+    private Reply receive(Call call) throws InterruptedException {
+        String name = ClusterVolumeEndpoints.name(call);
+        ClusterState state = clusterProvider.cluster().read();
+        requireReplaceable(state, name);
+        Node node = namedOrOwner(call, state, name);
+        if (node == null) {
+            List<Node> holders = holders(state, name);
+            node = holders.isEmpty()
+                    ? ObjectLookup.find(state, Kind.NODE, clusterProvider.nodeId())
+                    : only(holders, name);
+        }
+        return forward(call, node, name + "/import");
+    }
+
+    private Reply commit(Call call) throws InterruptedException {
+        String name = ClusterVolumeEndpoints.name(call);
+        ClusterState state = clusterProvider.cluster().read();
+        requireReplaceable(state, name);
+        Node node = ObjectLookup.find(state, Kind.NODE, call.query("node"));
+        String kept;
+        try {
+            kept = NodeRequests.send(
+                            clusterProvider.cluster(),
+                            node,
+                            "POST",
+                            LocalVolumeEndpoints.PATH + "/" + name + "/import/commit?token="
+                                    + encode(call.query("token")),
+                            ByteString.EMPTY)
+                    .toStringUtf8();
+        } catch (IOException e) {
+            throw new ApiException(
+                    409, "failed to install the data on node " + DisplayFormat.name(node) + ": " + e.getMessage());
+        }
+        clusterProvider.execute(command -> command.setUpdateVolume(UpdateVolume.newBuilder()
+                .setName(name)
+                .setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(node.getId()))));
+        ClusterState after = clusterProvider.cluster().localState();
+        VolumeRecord volume = Objects.requireNonNullElse(after.volumes().get(name), VolumeRecord.getDefaultInstance());
+        return Reply.json(JsonOut.object(out -> {
+            out.text("Node", DisplayFormat.name(node));
+            out.text("Replaced", kept);
+            out.texts(
+                    "StaleCopies",
+                    volume.getStaleCopiesList().stream()
+                            .map(copy -> VolumeRecords.nodeName(after, copy.getNodeId()))
+                            .toList());
+        }));
+    }
+
+    private Reply send(Call call) throws InterruptedException {
+        String name = ClusterVolumeEndpoints.name(call);
+        ClusterState state = clusterProvider.cluster().read();
+        requireNoBind(state, name);
+        Node node = namedOrOwner(call, state, name);
+        if (node == null) {
+            node = only(holders(state, name), name);
+        }
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null
+                && !volume.getNodeId().isEmpty()
+                && !volume.getNodeId().equals(node.getId())) {
+            throw new ApiException(
+                    409,
+                    "the data of volume " + name + " is on node " + VolumeRecords.ownerName(state, volume)
+                            + "; export it to a directory of that node, or without --node to this computer");
+        }
+        return forward(call, node, name + "/export");
+    }
+
+    private static @Nullable Node namedOrOwner(Call call, ClusterState state, String name) {
+        if (!call.query("node").isEmpty()) {
+            return ObjectLookup.findReadyNode(state, call.query("node"));
+        }
+        if (!call.query("path").isEmpty()) {
+            throw new ApiException(400, "path requires node: the node that has the directory");
+        }
+        VolumeRecord volume = state.volumes().get(name);
+        return volume == null ? null : state.nodes().get(volume.getNodeId());
+    }
+
+    private List<Node> holders(ClusterState state, String name) throws InterruptedException {
+        return new NodeVolumes(clusterProvider.cluster())
+                .list(state.nodes().values(), List.of(name)).values().stream()
+                        .filter(inventory -> inventory.volumes().containsKey(name))
+                        .map(NodeVolumes.Inventory::node)
+                        .toList();
+    }
+
+    private static Node only(List<Node> holders, String name) {
+        if (holders.isEmpty()) {
+            throw ClusterVolumeEndpoints.notFound(name);
+        }
+        if (holders.size() > 1) {
+            throw new ApiException(
+                    409,
+                    "volume " + name + " has no owner and exists on several nodes ("
+                            + String.join(
+                                    ", ",
+                                    holders.stream().map(DisplayFormat::name).toList())
+                            + "); choose one with \"skep volume adopt " + name + " --node NODE\"");
+        }
+        return holders.getFirst();
+    }
+
+    private static void requireNoBind(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null && !volume.getHostPath().isEmpty()) {
+            throw new ApiException(
+                    400,
+                    "volume " + name + " is the host path " + volume.getHostPath() + " on node "
+                            + VolumeRecords.ownerName(state, volume) + "; copy the files there directly");
+        }
+    }
+
+    /** Reads all tasks, because those of a volume that is not pinned have no claim on it. */
+    private static void requireReplaceable(ClusterState state, String name) {
+        requireNoBind(state, name);
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null) {
+            VolumeRecords.requireNotHeld(volume);
+            if (volume.getKind() == VolumeRecord.Kind.SHARED) {
+                throw new ApiException(
+                        400, "volume " + name + " is shared; copy the files to its directory in shared-volume-root");
+            }
+        }
+        for (Task task : state.tasks().values()) {
+            if (!task.getNodeId().isEmpty()
+                    && !TaskStates.isTerminal(task)
+                    && NamedMount.of(task).stream()
+                            .anyMatch(mount -> mount.name().equals(name))) {
+                String service = task.getServiceAnnotations().getName();
+                throw new ApiException(
+                        409,
+                        "volume " + name + " is in use by service " + service
+                                + "; stop it first, for example with \"docker service scale " + service + "=0\"");
+            }
+        }
+    }
+
+    private Reply forward(Call call, Node node, String path) throws InterruptedException {
+        return new NodeVolumes(clusterProvider.cluster())
+                .forward(
+                        call,
+                        node,
+                        path + "?node=" + node.getId() + "&path=" + encode(call.query("path")),
+                        Router.InputMode.CONNECTION);
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+}

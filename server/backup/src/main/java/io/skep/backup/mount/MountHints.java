@@ -1,0 +1,125 @@
+package io.skep.backup.mount;
+
+import static io.skep.control.model.DisplayFormat.shellQuote;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.model.DisplayFormat;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeSettings;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Words the commands that protect the mounts of one service. None of them leaves data behind. */
+final class MountHints {
+    static final Hint PER_SLOT = new Hint(
+            "give each replica a named volume with {{.Task.Slot}} in its name and the label io.skep.volume=pinned, and"
+                    + " fill it with \"skep volume import\"",
+            "");
+
+    static final Hint ONE_NODE =
+            new Hint("constrain the service to the node that has the data, with the current Skep", "");
+
+    private final ClusterState state;
+    private final Service service;
+
+    MountHints(ClusterState state, Service service) {
+        this.state = state;
+        this.service = service;
+    }
+
+    Hint declareDisposable(String target) {
+        return addToLabel(
+                "if the data is disposable or backed up elsewhere, say so",
+                BackupLabels.DISPOSABLE,
+                BackupLabels.disposableTargets(service.getSpec()),
+                target);
+    }
+
+    List<Hint> pin(NamedMount mount) {
+        VolumeSettings settings = VolumeRecords.settings(state);
+        if (settings.getExemptList().contains(mount.name())) {
+            return List.of();
+        }
+        if (settings.getPolicy() != VolumeSettings.Policy.PINNED && mount.followsPolicy(service.getSpec())) {
+            return List.of(new Hint("pin the named volumes of all services", "skep volume policy pinned"));
+        }
+        String node = onlyNode();
+        return List.of(
+                node == null
+                        ? PER_SLOT
+                        : new Hint(
+                                "pin it, which keeps all its tasks on that node",
+                                "skep volume adopt " + shellQuote(mount.name()) + " --node " + node));
+    }
+
+    List<Hint> backUpBind(Mount mount) {
+        if (!service.getSpec().hasReplicated() || !BackupMounts.isDataBind(mount)) {
+            return List.of(new Hint("copy the directory to a pinned volume with \"skep volume import\"", ""));
+        }
+        Hint label = listForBackup("back it up, which keeps the tasks on its node", mount.getTarget());
+        return activeTasks().isEmpty() || onlyNode() != null ? List.of(label) : List.of(ONE_NODE, label);
+    }
+
+    List<Hint> backUpAnonymous(String target) {
+        return List.of(
+                service.getSpec().hasReplicated()
+                        ? listForBackup(
+                                "keep it through updates and back it up, which pins each task to its node", target)
+                        : PER_SLOT);
+    }
+
+    Hint copyFromContainer() {
+        return new Hint("save any data at that path with \"docker cp\", and then replace the task", update("--force"));
+    }
+
+    private Hint listForBackup(String text, String target) {
+        return addToLabel(
+                text, BackupMounts.LABEL, BackupMounts.targets(service.getSpec().getAnnotations()), target);
+    }
+
+    private Hint addToLabel(String text, String label, List<String> listed, String target) {
+        List<String> targets = new ArrayList<>(listed);
+        targets.add(BackupLabels.cleanPath(target));
+        return new Hint(
+                text + inStackFile(), update("--label-add " + shellQuote(label + "=" + String.join(",", targets))));
+    }
+
+    private String inStackFile() {
+        return service.getSpec().getAnnotations().containsLabels("com.docker.stack.namespace")
+                ? " (also add the label to the stack's file)"
+                : "";
+    }
+
+    private String update(String options) {
+        return "docker service update " + options + " " + name();
+    }
+
+    private String name() {
+        return shellQuote(DisplayFormat.serviceName(service));
+    }
+
+    private List<Task> activeTasks() {
+        return state.tasksOfService(service.getId()).stream()
+                .filter(task -> !task.getNodeId().isEmpty() && !TaskStates.isTerminal(task))
+                .toList();
+    }
+
+    /** Returns the quoted name of the Skep node that runs all tasks, or null. */
+    private @Nullable String onlyNode() {
+        List<String> ids =
+                activeTasks().stream().map(Task::getNodeId).distinct().toList();
+        Node node = ids.size() == 1 ? state.nodes().get(ids.getFirst()) : null;
+        return node == null || !NodeCapabilities.isSkep(node) ? null : shellQuote(DisplayFormat.name(node));
+    }
+}

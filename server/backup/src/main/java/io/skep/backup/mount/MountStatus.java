@@ -1,0 +1,42 @@
+package io.skep.backup.mount;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.model.DisplayFormat;
+import io.skep.wire.Service;
+import java.util.List;
+
+/**
+ * What the backups do for one mount of a service.
+ *
+ * @param source what is mounted, such as "volume data" or "bind /srv/data"
+ * @param reason explains the protection; may be empty
+ * @param hints how to protect an unprotected mount
+ */
+public record MountStatus(
+        Service service, String target, String source, Protection protection, String reason, List<Hint> hints) {
+    /** What becomes of a mount's data if its node is lost. */
+    public enum Protection {
+        BACKED_UP("backed up"),
+        DISPOSABLE("disposable"),
+        UNPROTECTED("unprotected"),
+        NOT_DATA("not data");
+
+        private final String text;
+
+        Protection(String text) {
+            this.text = text;
+        }
+
+        public String text() {
+            return text;
+        }
+    }
+
+    public String serviceName() {
+        return DisplayFormat.serviceName(service);
+    }
+
+    public boolean isUnprotected() {
+        return protection == Protection.UNPROTECTED;
+    }
+}

@@ -1,0 +1,5 @@
+/** Accounts for the mounts of services: which data the backups protect, and which they do not. */
+@NullMarked
+package io.skep.backup.mount;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,90 @@
+package io.skep.backup.restic;
+
+import io.skep.backup.restic.ResticException.Kind;
+import io.skep.common.ControlCharacters;
+import io.skep.common.JsonTree;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+
+/** Reads the standard error of one restic command: classifies all its lines, and keeps a few to show. Thread-safe. */
+final class ResticErrors {
+    private static final int LINES_MAX = 4;
+    private static final int LINE_CHARS_MAX = 250;
+    private static final int FATAL = 1;
+
+    private final List<String> secrets;
+    private final Deque<String> lines = new ArrayDeque<>();
+    private Kind kind = Kind.OTHER;
+    private boolean onlyVanishedFiles = true;
+
+    /** @param secrets texts to remove from the messages */
+    ResticErrors(List<String> secrets) {
+        this.secrets = secrets;
+    }
+
+    synchronized void add(String line) {
+        message(line).lines().map(String::strip).forEach(this::addText);
+    }
+
+    /** With {@code --json}, restic 0.18 prints its errors as JSON too. */
+    private static String message(String line) {
+        try {
+            if (line.startsWith("{")
+                    && JsonTree.read(line.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> json) {
+                Map<?, ?> error = json.get("error") instanceof Map<?, ?> inner ? inner : json;
+                return error.get("message") instanceof String text ? text : line;
+            }
+        } catch (IOException _) {
+            // Text that only starts like JSON.
+        }
+        return line;
+    }
+
+    private void addText(String line) {
+        if (line.isEmpty() || line.contains("at least one source file could not be read")) {
+            return;
+        }
+        // The second text is for a file that was deleted and created again as another type.
+        onlyVanishedFiles &=
+                line.endsWith(": no such file or directory") || line.contains(" changed type, refusing to archive");
+        if (Kind.ofLine(line) != Kind.OTHER) {
+            kind = Kind.ofLine(line);
+        }
+        if (Kind.ofLine(line) == Kind.LOCKED) {
+            // Its four lines say it all; those before them are warnings and retries.
+            lines.clear();
+        }
+        String text = line;
+        for (String secret : secrets) {
+            text = text.replace(secret, "(hidden)");
+        }
+        text = ControlCharacters.escape(text.length() > LINE_CHARS_MAX ? text.substring(0, LINE_CHARS_MAX) : text);
+        if (lines.size() == LINES_MAX) {
+            // The first line usually has the cause, and the last ones have the outcome.
+            String first = lines.removeFirst();
+            lines.removeFirst();
+            lines.addFirst(first);
+        }
+        lines.addLast(text.replaceFirst("^Fatal: ", ""));
+    }
+
+    /** Whether all errors were about files that were deleted while restic read their directory. */
+    synchronized boolean onlyVanishedFiles() {
+        return onlyVanishedFiles;
+    }
+
+    /** The text decides only for a fatal error, because the other errors contain file names. */
+    synchronized ResticException failure(int exitCode) {
+        return new ResticException(
+                exitCode == FATAL ? kind : Kind.ofExitCode(exitCode),
+                "restic: " + (lines.isEmpty() ? "exit code " + exitCode : text()));
+    }
+
+    synchronized String text() {
+        return String.join(" ", lines);
+    }
+}

@@ -1,0 +1,207 @@
+package io.skep.backup.run;
+
+import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.run.BackupRunner.Result;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
+import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.VolumeJobs;
+import io.skep.store.ClusterState;
+import io.skep.wire.UpdateBackups;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/**
+ * One run of backup steps on a manager: the volumes one at a time, then the registry, the shipped files and the state,
+ * then retention and the check. A step that fails does not stop the later ones. A volume with a dump command, which may
+ * hang, holds up only the last two.
+ */
+public final class BackupRun {
+    private static final Duration DUMP_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration READ_PERIOD = Duration.ofSeconds(10);
+    private static final Set<String> LAST = Set.of(BackupStatus.RETENTION, BackupStatus.CHECK);
+
+    private final BackupCluster cluster;
+    private final BackupRunner runner;
+    private final Duration dumpPatience;
+    private final int cancellations;
+    private final List<Result> results = new ArrayList<>();
+    private final List<String> waiting = new ArrayList<>();
+
+    /** The IDs of the jobs that have not ended, by volume. */
+    private final Map<String, String> started = new LinkedHashMap<>();
+
+    public BackupRun(BackupCluster cluster, ResticDirectories directories) {
+        this(cluster, directories, DUMP_PATIENCE);
+    }
+
+    BackupRun(BackupCluster cluster, ResticDirectories directories, Duration dumpPatience) {
+        this.cluster = cluster;
+        this.runner = new BackupRunner(cluster, directories);
+        this.dumpPatience = dumpPatience;
+        this.cancellations = cancellations(cluster.read());
+    }
+
+    private static int cancellations(ClusterState state) {
+        return Lookups.requireCluster(state).getBackups().getCancellations();
+    }
+
+    private boolean isCancelled(ClusterState state) {
+        return cancellations(state) != cancellations;
+    }
+
+    /** Whether the run has ended at its limit, with volumes left. */
+    boolean isUnfinished() {
+        return !(waiting.isEmpty() && started.isEmpty()) && !isCancelled(cluster.localState());
+    }
+
+    /** Runs steps until they have all ended, or until "skep backup cancel". */
+    public List<Result> run(List<String> volumes, List<String> kinds) throws InterruptedException {
+        return run(volumes, kinds, Duration.ofNanos(Long.MAX_VALUE));
+    }
+
+    /** Also stops waiting for slow volumes at a limit. Their backups continue on their nodes. */
+    List<Result> run(List<String> volumes, List<String> kinds, Duration limit) throws InterruptedException {
+        CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
+        Thread worker = Thread.currentThread();
+        Thread watcher = Thread.ofVirtual().name("backup-cancel").start(() -> watch(worker, interrupted));
+        try {
+            waiting.addAll(volumes);
+            runSteps(kinds, limit);
+        } catch (InterruptedException | RuntimeException e) {
+            if (!isCancelled(cluster.localState())) {
+                throw e;
+            }
+            results.add(new Result("run", "", "it was cancelled"));
+        } finally {
+            watcher.interrupt();
+            if (interrupted.join()) {
+                var _ = Thread.interrupted();
+            }
+        }
+        return List.copyOf(results);
+    }
+
+    /** An interrupt ends restic. */
+    private void watch(Thread worker, CompletableFuture<Boolean> interrupted) {
+        try {
+            while (!isCancelled(cluster.awaitLocalState(this::isCancelled, READ_PERIOD))) {
+                requireNotInterrupted();
+            }
+            worker.interrupt();
+            interrupted.complete(true);
+        } catch (InterruptedException | CommandException _) {
+            // The run has ended, or will with this manager.
+        } finally {
+            interrupted.complete(false);
+        }
+    }
+
+    private static void requireNotInterrupted() throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+    }
+
+    private void runSteps(List<String> kinds, Duration limit) throws InterruptedException {
+        long start = System.nanoTime();
+        startVolumes();
+        // The state is always the one whose images and files were saved just before.
+        runHere(kinds.stream().filter(kind -> !LAST.contains(kind)).toList());
+        while (isUnfinished() && System.nanoTime() - start < limit.toNanos()) {
+            Map<String, String> jobs = Map.copyOf(started);
+            List<String> deferred = List.copyOf(waiting);
+            await(
+                    state -> jobs.entrySet().stream()
+                                    .anyMatch(job -> BackupRunner.hasEnded(state, job.getKey(), job.getValue()))
+                            || deferred.stream().anyMatch(name -> !sharesDump(state, name)),
+                    limit.minusNanos(System.nanoTime() - start));
+            startVolumes();
+        }
+        runHere(kinds.stream().filter(LAST::contains).toList());
+    }
+
+    private void runHere(List<String> kinds) throws InterruptedException {
+        requireNotCancelled();
+        ClusterState state = cluster.read();
+        for (String kind : kinds) {
+            requireNotCancelled();
+            results.add(runner.runHere(kind, state));
+        }
+    }
+
+    private void requireNotCancelled() throws InterruptedException {
+        if (isCancelled(cluster.localState())) {
+            throw new InterruptedException();
+        }
+    }
+
+    private void startVolumes() throws InterruptedException {
+        for (String name : List.copyOf(waiting)) {
+            requireNotCancelled();
+            if (!sharesDump(cluster.localState(), name)) {
+                waiting.remove(name);
+                start(name);
+            }
+        }
+    }
+
+    /** A second dump would overwrite the files of one that is being written or saved. */
+    private static boolean sharesDump(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        List<String> dumping = state.volumes().values().stream()
+                .filter(other -> VolumeJobs.isActive(other) && !other.getName().equals(name))
+                .flatMap(other -> other.getJob().getDumpsList().stream())
+                .map(VolumeJob.Dump::getServiceId)
+                .toList();
+        return volume != null
+                && !dumping.isEmpty()
+                && new BackupLabels(state).dumpServices(volume).stream().anyMatch(dumping::contains);
+    }
+
+    private void start(String name) throws InterruptedException {
+        String id;
+        try {
+            id = cluster.execute(UpdateBackups.newBuilder().setBackUpVolume(name));
+        } catch (CommandException e) {
+            if (e.code() == Code.UNAVAILABLE) {
+                throw e;
+            }
+            addResult(name, "", e.text());
+            return;
+        }
+        started.put(name, id);
+        VolumeRecord volume = cluster.localState().volumes().get(name);
+        boolean dumps = volume != null && volume.getJob().getDumpsCount() > 0;
+        await(state -> BackupRunner.hasEnded(state, name, id), dumps ? dumpPatience : Duration.ofNanos(Long.MAX_VALUE));
+    }
+
+    /** Waits for a condition, and then collects the results of the jobs that have ended. */
+    private void await(Predicate<ClusterState> condition, Duration limit) throws InterruptedException {
+        ClusterState state = runner.await(condition, limit);
+        new LinkedHashMap<>(started).forEach((name, id) -> {
+            if (BackupRunner.hasEnded(state, name, id)) {
+                try {
+                    VolumeJob job = BackupRunner.job(state, name, id);
+                    addResult(name, job.getSnapshot(), job.getError());
+                } catch (CommandException e) {
+                    addResult(name, "", e.text());
+                }
+                started.remove(name);
+            }
+        });
+    }
+
+    private void addResult(String volume, String snapshot, String error) {
+        results.add(BackupRunner.logged(new Result(BackupStatus.VOLUME + " " + volume, snapshot, error)));
+    }
+}

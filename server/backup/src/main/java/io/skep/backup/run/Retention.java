@@ -1,0 +1,67 @@
+package io.skep.backup.run;
+
+import io.skep.backup.restic.ResticSnapshot;
+import io.skep.wire.BackupSettings;
+import java.time.DayOfWeek;
+import java.time.LocalDate;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Chooses the snapshots to remove. Unlike restic's own policy, it follows the order in which they were made, so a wrong
+ * time takes up one day, week and month at most. It keeps the last snapshot of each generation of a volume, which may
+ * be the only copy of that data.
+ */
+final class Retention {
+    private Retention() {}
+
+    /**
+     * Returns the snapshots that a policy does not keep.
+     *
+     * @param snapshots those of one cluster, oldest first
+     */
+    static List<ResticSnapshot> expired(List<ResticSnapshot> snapshots, BackupSettings policy) {
+        Set<ResticSnapshot> kept = new HashSet<>();
+        for (List<ResticSnapshot> series : snapshots.reversed().stream()
+                .collect(Collectors.groupingBy(ResticSnapshot::tag))
+                .values()) {
+            keepLastOfGenerations(series, kept);
+            keep(series, policy.getKeepLast(), ResticSnapshot::id, kept);
+            keep(series, policy.getKeepDaily(), Retention::day, kept);
+            keep(series, policy.getKeepWeekly(), each -> day(each).with(DayOfWeek.MONDAY), kept);
+            keep(series, policy.getKeepMonthly(), each -> YearMonth.from(day(each)), kept);
+        }
+        return snapshots.stream().filter(each -> !kept.contains(each)).toList();
+    }
+
+    /** Compares neighbours, because a restored cluster state may use a generation's number again. */
+    private static void keepLastOfGenerations(List<ResticSnapshot> newestFirst, Set<ResticSnapshot> kept) {
+        String later = null;
+        for (ResticSnapshot snapshot : newestFirst) {
+            if (!snapshot.generation().equals(later)) {
+                kept.add(snapshot);
+            }
+            later = snapshot.generation();
+        }
+    }
+
+    /** Keeps the newest snapshot of each of the newest groups. */
+    private static void keep(
+            List<ResticSnapshot> newestFirst, int count, Function<ResticSnapshot, ?> group, Set<ResticSnapshot> kept) {
+        Set<Object> groups = new HashSet<>();
+        for (ResticSnapshot snapshot : newestFirst) {
+            if (groups.size() < count && groups.add(group.apply(snapshot))) {
+                kept.add(snapshot);
+            }
+        }
+    }
+
+    private static LocalDate day(ResticSnapshot snapshot) {
+        return LocalDate.ofInstant(snapshot.time(), ZoneOffset.UTC);
+    }
+}

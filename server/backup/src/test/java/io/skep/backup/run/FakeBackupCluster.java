@@ -1,0 +1,108 @@
+package io.skep.backup.run;
+
+import io.skep.backup.state.StateBackup;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.StackFileTree;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.UpdateBackups;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeRecord;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** A manager whose volume jobs run until the test ends them. A volume named SERVICE-X has that service's dump. */
+final class FakeBackupCluster implements BackupCluster {
+    /** The volumes whose backups have started, and the other steps that have ended. */
+    final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+
+    private ClusterState state;
+
+    FakeBackupCluster(ClusterState state) {
+        this.state = state;
+    }
+
+    synchronized void change(Consumer<Transaction> change) {
+        Transaction transaction = new Transaction(state, Instant.EPOCH);
+        change.accept(transaction);
+        state = transaction.commit();
+        notifyAll();
+    }
+
+    synchronized void changeCluster(Consumer<Cluster.Builder> change) {
+        Cluster.Builder cluster = Lookups.requireCluster(state).toBuilder();
+        change.accept(cluster);
+        change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
+    }
+
+    synchronized void changeJob(String name, Consumer<VolumeJob.Builder> change) {
+        VolumeRecord.Builder volume = Objects.requireNonNull(state.volumes().get(name)).toBuilder();
+        change.accept(volume.getJobBuilder());
+        change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
+    }
+
+    @Override
+    public ClusterState read() {
+        return localState();
+    }
+
+    @Override
+    public synchronized ClusterState localState() {
+        return state;
+    }
+
+    @Override
+    public synchronized ClusterState awaitLocalState(Predicate<ClusterState> condition, Duration timeout)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.test(state) && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return state;
+    }
+
+    @Override
+    public String execute(UpdateBackups.Builder change) {
+        String name = change.getBackUpVolume();
+        if (change.hasBackUpVolume()) {
+            changeJob(name, job -> job.setId(name).addDumpsBuilder().setServiceId(name.split("-", 2)[0]));
+        }
+        events.add(name + change.getStepResult().getStep());
+        return name;
+    }
+
+    @Override
+    public StateBackup backUp(ClusterState read) {
+        return StateBackup.of(read, "manager", true, Instant.EPOCH);
+    }
+
+    @Override
+    public void exportRegistry(ClusterState read, Path directory) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public List<String> importRegistry(ClusterState read, Path directory) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public List<StackFileTree> exportFileTrees(ClusterState read, Path directory) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public List<StackFileTree> importFileTrees(ClusterState read, Path directory) {
+        throw new UnsupportedOperationException();
+    }
+}

@@ -1,0 +1,98 @@
+package io.skep.daemon;
+
+import io.skep.common.EngineException;
+import io.skep.common.Subnet;
+import io.skep.control.cluster.GossipPresence;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.engine.Engine;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.RandomIds;
+import io.skep.node.SwarmNode;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Command;
+import io.skep.wire.Node;
+import io.skep.wire.ReportSessions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Records, on the leader, which nodes are missing from gossip. A node behind NAT cannot tell that itself. */
+final class GossipMonitor {
+    static final Duration PERIOD = Duration.ofSeconds(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(GossipMonitor.class);
+
+    private final SwarmNode node;
+    private final @Nullable Engine engine;
+    private final GossipPresence presence = new GossipPresence();
+    private final AtomicBoolean checking = new AtomicBoolean();
+
+    GossipMonitor(SwarmNode node, @Nullable Engine engine) {
+        this.node = node;
+        this.engine = engine;
+    }
+
+    /** To be called every {@link #PERIOD}. Does not block. */
+    void check() {
+        ClusterAccess cluster = node.cluster();
+        if (cluster != null && checking.compareAndSet(false, true)) {
+            Thread.startVirtualThread(() -> {
+                try {
+                    report(cluster);
+                } catch (CommandException | EngineException e) {
+                    LOG.debug("gossip: failed to check for missing nodes, retrying: {}", e.getMessage());
+                } finally {
+                    checking.set(false);
+                }
+            });
+        }
+    }
+
+    private void report(ClusterAccess cluster) {
+        ClusterState state = cluster.localState();
+        String selfId = node.status().nodeId();
+        List<Member> managers = cluster.members();
+        if (managers.stream().noneMatch(each -> each.leader() && each.nodeId().equals(selfId))
+                || !managers.stream()
+                        .allMatch(each -> storesTheStatus(state.nodes().get(each.nodeId())))) {
+            presence.reset();
+            return;
+        }
+        Map<String, Boolean> changes = Optional.ofNullable(engine)
+                .flatMap(running -> running.networks().cluster().probeTargets())
+                .map(targets -> presence.sample(
+                        state,
+                        selfId,
+                        targets.members().stream()
+                                .map(member -> Subnet.text(member.address()))
+                                .collect(Collectors.toSet())))
+                .orElseGet(() -> cleared(state));
+        if (!changes.isEmpty()) {
+            cluster.execute(Command.newBuilder()
+                    .setRequestId(new RandomIds().nextId())
+                    .setReportSessions(
+                            ReportSessions.newBuilder().setManagerId(selfId).putAllMissingFromGossip(changes))
+                    .build());
+        }
+    }
+
+    private static boolean storesTheStatus(@Nullable Node manager) {
+        return manager != null && NodeCapabilities.featureLevel(manager) >= FeatureLevel.APPLICATIONS;
+    }
+
+    /** A leader that does not gossip would never see the nodes return that its predecessor has marked. */
+    private static Map<String, Boolean> cleared(ClusterState state) {
+        return state.nodes().values().stream()
+                .filter(each -> each.getStatus().getMissingFromGossip())
+                .collect(Collectors.toMap(Node::getId, _ -> false));
+    }
+}

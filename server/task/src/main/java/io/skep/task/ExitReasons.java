@@ -1,0 +1,40 @@
+package io.skep.task;
+
+import io.skep.common.ControlCharacters;
+import io.skep.common.TaskErrors;
+import io.skep.engine.record.ContainerState;
+import io.skep.engine.record.HealthProbe;
+
+/** Words why a task's container ended, for the task's error. */
+final class ExitReasons {
+    /** The error is replicated, and kept in the task history. */
+    private static final int OUTPUT_LENGTH_MAX = 200;
+
+    private ExitReasons() {}
+
+    /** Returns the reason for stopping an unhealthy container, with the end of its last failed check's output. */
+    static String unhealthy(ContainerState state) {
+        return state.getHealth().getProbesList().reversed().stream()
+                .filter(probe -> probe.getExitCode() != 0)
+                .findFirst()
+                .map(probe -> TaskErrors.UNHEALTHY + ": " + describe(probe))
+                .orElse(TaskErrors.UNHEALTHY);
+    }
+
+    private static String describe(HealthProbe probe) {
+        String output = probe.getOutput().strip().replaceAll("\\s+", " ");
+        if (output.codePointCount(0, output.length()) > OUTPUT_LENGTH_MAX) {
+            output = "..." + output.substring(output.offsetByCodePoints(output.length(), -OUTPUT_LENGTH_MAX));
+        }
+        return (probe.getExitCode() < 0 ? "health check failed" : "health check exited with " + probe.getExitCode())
+                + (output.isEmpty() ? " and no output" : ": " + ControlCharacters.escape(output));
+    }
+
+    /** Adds an OOM kill to the reason, which may be empty, for a container's exit. */
+    static String withOomKill(ContainerState state, String reason) {
+        if (!state.getOomKilled()) {
+            return reason;
+        }
+        return reason.isEmpty() ? TaskErrors.OUT_OF_MEMORY : TaskErrors.OUT_OF_MEMORY + "; " + reason;
+    }
+}

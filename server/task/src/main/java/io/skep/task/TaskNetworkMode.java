@@ -1,0 +1,117 @@
+package io.skep.task;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.engine.container.Container;
+import io.skep.engine.record.ContainerState;
+import io.skep.engine.record.ContainerStatus;
+import io.skep.engine.record.CreateContainer;
+import io.skep.engine.record.EndpointSettings;
+import io.skep.wire.HostOptions;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a task's network mode and fixed addresses to its container.
+ *
+ * <p>A companion runs in the network namespace of its provider's container and never gets one of its own. It waits
+ * while that container does not run, and ends with it: the namespace of a stopped container has only loopback.
+ */
+final class TaskNetworkMode {
+    private static final String CONTAINER = "container:";
+
+    private TaskNetworkMode() {}
+
+    private static HostOptions options(Task task) {
+        return task.getSpec().getContainer().getHostOptions();
+    }
+
+    private static boolean isCompanion(Task task) {
+        return !options(task).getNetworkService().isEmpty();
+    }
+
+    /** Returns the container of the task that a companion joins, or null. */
+    static @Nullable Container provider(EngineExecutor executor, Task task) {
+        return task.getNetworkTaskId().isEmpty() ? null : executor.find(task.getNetworkTaskId());
+    }
+
+    /** Returns a running task container in the network namespace of a container, or null. */
+    static @Nullable Container runningCompanion(EngineExecutor executor, Container provider) {
+        String mode = CONTAINER + provider.id();
+        return executor.containers()
+                .find(record -> record.getHostConfig().getNetworkMode().equals(mode)
+                        && record.getConfig().containsLabels(TaskContainer.LABEL_TASK)
+                        && isRunning(record.getState()));
+    }
+
+    /** Returns the create request with the network options. A companion waits until its provider has a container. */
+    static CreateContainer apply(CreateContainer create, Task task, @Nullable Container provider) throws TaskFailure {
+        CreateContainer.Builder applied = create.toBuilder();
+        if (isCompanion(task)) {
+            if (provider == null) {
+                throw waiting(task);
+            }
+            // The provider may be a companion itself.
+            String mode = provider.record().getHostConfig().getNetworkMode();
+            applied.getHostConfigBuilder()
+                    .setNetworkMode(mode.startsWith(CONTAINER) ? mode : CONTAINER + provider.id());
+        } else if (options(task).getNoNetwork()) {
+            applied.getHostConfigBuilder().setNetworkMode("none");
+        }
+        // The managers allocate addresses only in overlay networks.
+        create.getNetworkingConfig().getEndpointsConfigMap().forEach((network, endpoint) -> {
+            if (!endpoint.hasIpamConfig()) {
+                applied.getNetworkingConfigBuilder()
+                        .putEndpointsConfig(network, withFixedAddresses(endpoint, network, task));
+            }
+        });
+        return applied.build();
+    }
+
+    private static EndpointSettings withFixedAddresses(EndpointSettings endpoint, String network, Task task) {
+        EndpointSettings.Builder settings = endpoint.toBuilder();
+        for (HostOptions.FixedAddress fixed : options(task).getFixedAddressesList()) {
+            if (!fixed.getNetwork().equalsIgnoreCase(network)) {
+                continue;
+            }
+            if (fixed.getAddress().contains(":")) {
+                settings.getIpamConfigBuilder().setIpv6Address(fixed.getAddress());
+            } else {
+                settings.getIpamConfigBuilder().setIpv4Address(fixed.getAddress());
+            }
+        }
+        return settings.build();
+    }
+
+    /** Makes a companion wait until its provider runs. */
+    static void requireRunning(Task task, @Nullable Container provider) throws TaskFailure {
+        if (isCompanion(task) && !isRunning(provider)) {
+            throw waiting(task);
+        }
+    }
+
+    /** Returns whether the provider of a started companion has stopped. A job that has completed keeps its result. */
+    static boolean isLost(Task task, ContainerState own, @Nullable Container provider) {
+        boolean completed = task.getDesiredState() == TaskState.COMPLETE && !isRunning(own) && own.getExitCode() == 0;
+        return isCompanion(task) && !completed && !isRunning(provider);
+    }
+
+    /** Returns the end of a companion that {@link #isLost}. It uses no restart attempt. */
+    static TaskFailure lost(Task task) {
+        return TaskFailure.shutDown(
+                "stopped with service " + options(task).getNetworkService() + ", whose network namespace it joined");
+    }
+
+    private static TaskFailure waiting(Task task) {
+        return TaskFailure.waiting("waiting for service " + options(task).getNetworkService()
+                + " to start, whose network namespace it joins");
+    }
+
+    private static boolean isRunning(@Nullable Container container) {
+        return container != null && isRunning(container.record().getState());
+    }
+
+    private static boolean isRunning(ContainerState state) {
+        return state.getStatus() == ContainerStatus.RUNNING || state.getStatus() == ContainerStatus.PAUSED;
+    }
+}

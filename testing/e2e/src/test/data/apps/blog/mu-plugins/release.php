@@ -1,0 +1,2 @@
+<?php
+header('X-Release: one, ' . ini_get('upload_max_filesize'));

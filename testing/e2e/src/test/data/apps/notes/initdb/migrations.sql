@@ -1,0 +1,1 @@
+CREATE TABLE migrations (name text PRIMARY KEY);

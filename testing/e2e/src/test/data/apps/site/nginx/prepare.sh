@@ -1,0 +1,2 @@
+#!/bin/sh
+install -d -o www-data /data/uploads

@@ -171,7 +171,8 @@ final class HostReconciler implements AutoCloseable {
             host.run(() -> {
                 for (Sysctl sysctl : sysctls) {
                     if (!sysctl.isSet()) {
-                        request(false);
+                        // Firewalls reset sysctls when they reload, so this is as urgent as a change of their rules.
+                        request(true);
                     }
                 }
                 List<Integer> fingerprint = LegacyIptables.fingerprint();

@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -237,6 +238,15 @@ final class HostReconcilerTest implements ContainerRecords {
 
     @Test
     void firewallChangeEndsTheRestAfterASlowPass() throws Exception {
+        assertEndsTheRest("nft flush ruleset");
+    }
+
+    @Test
+    void resetSysctlEndsTheRestAfterASlowPass() throws Exception {
+        assertEndsTheRest("echo 0 >/proc/sys/net/ipv4/ip_forward");
+    }
+
+    private void assertEndsTheRest(String change) throws Exception {
         BlockingQueue<Boolean> passes = new LinkedBlockingQueue<>();
         HostReconciler.Pass pass = (ruleset, due) -> {
             NetworkDiff differences = networking.reconcileOnce(ruleset, due);
@@ -246,8 +256,8 @@ final class HostReconcilerTest implements ContainerRecords {
         try (HostReconciler reconciler = new HostReconciler(host, conditions, pass, _ -> Duration.ofDays(1))) {
             reconciler.start(false);
             assertThat(passes.take()).isFalse();
-            sh(host, "ip link add theirs type bridge; nft flush ruleset");
-            assertThat(passes.take()).isTrue();
+            sh(host, "ip link add theirs type bridge; " + change);
+            assertThat(passes.poll(1, TimeUnit.MINUTES)).isTrue();
         }
         assertThat(networking.differences(List.of())).isEmpty();
     }

@@ -43,10 +43,21 @@ public interface Gossip extends AutoCloseable {
         public boolean answersMeshProbes() {
             return isSkep() && !meta.equals("skep/1");
         }
+
+        /** Whether the node acknowledges announcements. Versions 1 and 2 acknowledge only withdrawals. */
+        public boolean acknowledgesAnnouncements() {
+            return answersMeshProbes() && !meta.equals("skep/2");
+        }
     }
 
     /** The memberlist metadata of Skep nodes. */
-    String META = "skep/2";
+    String META = "skep/3";
+
+    /** The change of an endpoint that a node acknowledges. */
+    enum Change {
+        ANNOUNCED,
+        WITHDRAWN
+    }
 
     /**
      * A gossip encryption key, as distributed by the managers.
@@ -77,8 +88,8 @@ public interface Gossip extends AutoCloseable {
             removed(entry);
         }
 
-        /** Another node has acknowledged and applied one of this node's disabled entries. */
-        default void acknowledged(String networkId, String key, String member) {}
+        /** Another node has acknowledged a change of one of this node's endpoints. */
+        default void acknowledged(String networkId, String key, Change change, String member) {}
 
         /** Reports the live members by name. */
         void membersChanged(Map<String, Member> byName);
@@ -107,8 +118,8 @@ public interface Gossip extends AutoCloseable {
     /** Puts an own entry, or changes it. */
     void put(String networkId, String table, String key, ByteString value);
 
-    /** Acknowledges a disabled entry to its owner. Only Skep nodes understand the message, and it may be lost. */
-    void acknowledge(Entry entry);
+    /** Acknowledges an entry to its owner. Only Skep nodes understand the message, and it may be lost. */
+    void acknowledge(Entry entry, Change change);
 
     /** Removes an own entry. */
     void remove(String networkId, String table, String key);

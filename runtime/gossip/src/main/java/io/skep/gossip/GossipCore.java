@@ -89,8 +89,8 @@ public final class GossipCore {
         tables.put(networkId, table, key, value);
     }
 
-    public void acknowledge(Gossip.Entry entry) {
-        tables.acknowledge(entry);
+    public void acknowledge(Gossip.Entry entry, Gossip.Change change) {
+        tables.acknowledge(entry, change);
     }
 
     public void remove(String networkId, String table, String key) {

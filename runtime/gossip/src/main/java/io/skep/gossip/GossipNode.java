@@ -166,8 +166,8 @@ public final class GossipNode implements Gossip {
     }
 
     @Override
-    public void acknowledge(Entry entry) {
-        submit(() -> core.acknowledge(entry));
+    public void acknowledge(Entry entry, Change change) {
+        submit(() -> core.acknowledge(entry, change));
     }
 
     @Override
@@ -457,8 +457,8 @@ public final class GossipNode implements Gossip {
         }
 
         @Override
-        public void acknowledged(String networkId, String key, String member) {
-            tell("handle a withdrawal acknowledgement", () -> listener.acknowledged(networkId, key, member));
+        public void acknowledged(String networkId, String key, Change change, String member) {
+            tell("handle an acknowledgement", () -> listener.acknowledged(networkId, key, change, member));
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.skep.gossip;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.skep.gossip.Gossip.Change;
 import io.skep.gossip.Gossip.Entry;
 import io.skep.gossip.Gossip.Listener;
 import io.skep.gossip.Gossip.Member;
@@ -245,13 +246,14 @@ final class NetworkDb implements Memberlist.Delegate {
         news(network, place, NetworkDbMessages.of(type, network.id, place, held, timers.now()));
     }
 
-    void acknowledge(Entry entry) {
+    void acknowledge(Entry entry, Change change) {
         NetworkDbPeer owner = peers.get(entry.owner());
         if (owner != null && owner.node.isPresent()) {
             Noted noted = Noted.newBuilder()
                     .setNodeName(self)
                     .setNetworkId(entry.networkId())
                     .setKey(entry.key())
+                    .setAnnounced(change == Change.ANNOUNCED)
                     .build();
             transport.sendDatagram(
                     owner.node.address, MemberlistCodec.encodeDatagram(new User(NetworkDbMessages.of(noted))));
@@ -441,7 +443,8 @@ final class NetworkDb implements Memberlist.Delegate {
                 case CHECKSUMS -> compare(Checksums.parseFrom(data));
                 case NOTED -> {
                     Noted noted = Noted.parseFrom(data);
-                    listener.acknowledged(noted.getNetworkId(), noted.getKey(), noted.getNodeName());
+                    Change change = noted.getAnnounced() ? Change.ANNOUNCED : Change.WITHDRAWN;
+                    listener.acknowledged(noted.getNetworkId(), noted.getKey(), change, noted.getNodeName());
                 }
                 default -> {}
             }

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -203,14 +204,13 @@ final class TaskNetworks {
     }
 
     /**
-     * Lets all nodes know a task by its names and its service, in each of its networks. Returns when that has been
-     * handed to gossip: once the task is reported as running, an update withdraws the next one, and that news must not
-     * overtake this.
+     * Announces a task's names and service in each of its networks, and waits until the other nodes know them. Once the
+     * task is reported as running, an update withdraws the next one, which must not leave a node without a backend.
      */
     void announce(Task task, Container container) throws IOException, InterruptedException {
         latest.putIfAbsent(task.getId(), task);
         applyNames(task.getId(), container);
-        boolean announced = false;
+        List<CompletableFuture<Void>> acknowledgements = new ArrayList<>();
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
             EndpointSettings endpoint = discoverable(attachment, container);
@@ -218,7 +218,7 @@ final class TaskNetworks {
                 Set<String> names = new LinkedHashSet<>(endpoint.getDnsNamesList());
                 names.remove(TaskTemplates.name(task));
                 names.removeAll(endpoint.getAliasesList());
-                networks.get()
+                CompletionStage<Void> announced = networks.get()
                         .cluster()
                         .announce(
                                 network.getId(),
@@ -230,16 +230,20 @@ final class TaskNetworks {
                                         networks.get()
                                                 .gatewayBridgeAddress(container.id())
                                                 .orElse(null)));
-                announced = true;
+                acknowledgements.add(announced.toCompletableFuture());
             }
         }
-        if (announced) {
-            try {
-                networks.get().cluster().announced().get(ACKNOWLEDGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (ExecutionException | TimeoutException e) {
-                LOG.debug("reporting task as running before its endpoints were announced: task.id={}", task.getId(), e);
-            }
+        try {
+            await(acknowledgements);
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.debug("reporting task as running before its endpoints were announced: task.id={}", task.getId(), e);
         }
+    }
+
+    private static void await(List<CompletableFuture<Void>> acknowledgements)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        CompletableFuture.allOf(acknowledgements.toArray(CompletableFuture[]::new))
+                .get(ACKNOWLEDGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -262,8 +266,7 @@ final class TaskNetworks {
             return;
         }
         try {
-            CompletableFuture.allOf(acknowledgements.toArray(CompletableFuture[]::new))
-                    .get(ACKNOWLEDGE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            await(acknowledgements);
             long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DRAIN_TIMEOUT_MILLIS);
             while (networks.get().cluster().hasInboundConnections(container.id()) && System.nanoTime() < end) {
                 Thread.sleep(POLL_MILLIS);

@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -431,15 +432,21 @@ public final class ClusterNetworks implements AutoCloseable {
 
     // ---- names and services
 
-    /** Adds a container to DNS and to the load balancing of its service, on all nodes. */
-    public void announce(String networkId, String endpointId, EndpointAnnouncement announcement) throws IOException {
+    /**
+     * Adds a container to DNS and to the load balancing of its service, on all nodes.
+     *
+     * @return completes when this node's kernel has it and, for a task, the network's reachable Skep nodes have
+     *     acknowledged it or had 2 s to do so
+     */
+    public CompletionStage<Void> announce(String networkId, String endpointId, EndpointAnnouncement announcement)
+            throws IOException {
         String publishing = null;
         synchronized (this) {
             JoinedNetwork joined = networks.get(networkId);
             OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
             OverlayContainer tracked = endpoint == null ? null : containers.get(endpoint.container());
             if (joined == null || endpoint == null) {
-                return;
+                return CompletableFuture.completedFuture(null);
             }
             if (announcement.gatewayBridgeAddress() != null) {
                 joined.gatewayBridgeAddresses.put(endpointId, announcement.gatewayBridgeAddress());
@@ -455,14 +462,14 @@ public final class ClusterNetworks implements AutoCloseable {
         synchronized (this) {
             JoinedNetwork joined = networks.get(networkId);
             OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
-            if (joined != null && endpoint != null) {
-                announcer.announce(
-                        joined,
-                        endpointId,
-                        announcement.record(endpoint.addresses().stream()
-                                .map(Subnet::address)
-                                .toList()));
+            if (joined == null || endpoint == null) {
+                return CompletableFuture.completedFuture(null);
             }
+            return announcer.announce(
+                    joined,
+                    endpointId,
+                    announcement.record(
+                            endpoint.addresses().stream().map(Subnet::address).toList()));
         }
     }
 
@@ -489,13 +496,6 @@ public final class ClusterNetworks implements AutoCloseable {
     public synchronized boolean isServing(String networkId, String endpointId) {
         JoinedNetwork joined = networks.get(networkId);
         return joined != null && joined.serving.contains(endpointId);
-    }
-
-    /** Completes when all that was announced so far is in this node's kernel and has been handed to gossip. */
-    public CompletableFuture<Void> announced() {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        services.whenApplied(() -> done.complete(null));
-        return done;
     }
 
     /**
@@ -552,9 +552,7 @@ public final class ClusterNetworks implements AutoCloseable {
                         case Gossip.ENDPOINTS -> {
                             EndpointRecord record = EndpointRecord.parseFrom(entry.value());
                             remote.putRecord(joined, entry, record);
-                            if (record.getServiceDisabled()) {
-                                announcer.acknowledge(entry);
-                            }
+                            announcer.acknowledge(entry, record);
                         }
                         default -> LOG.debug("overlay: ignoring unknown gossip table {}", entry.table());
                     }
@@ -589,9 +587,9 @@ public final class ClusterNetworks implements AutoCloseable {
         }
 
         @Override
-        public void acknowledged(String networkId, String key, String member) {
+        public void acknowledged(String networkId, String key, Gossip.Change change, String member) {
             synchronized (ClusterNetworks.this) {
-                announcer.onAcknowledged(key, member);
+                announcer.onAcknowledged(key, change, member);
             }
         }
 

@@ -1,22 +1,25 @@
 package io.skep.network.overlay;
 
+import static io.skep.network.overlay.PendingAcknowledgements.THIS_NODE;
+
 import io.skep.common.Subnet;
 import io.skep.gossip.Gossip;
+import io.skep.gossip.Gossip.Change;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;
 import io.skep.network.service.ServiceNetwork;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Announces this node's endpoints to the cluster and withdraws them, and acknowledges the withdrawals of other nodes.
+ * Announces this node's endpoints to the cluster and withdraws them, and acknowledges these changes of other nodes.
  * Guarded by its owner.
  */
 final class ServiceAnnouncer {
@@ -26,14 +29,8 @@ final class ServiceAnnouncer {
     /** How long Docker Engines, which never acknowledge, get to stop sending new connections. */
     private static final int DOCKER_DRAIN_MILLIS = 2000;
 
-    private static final String THIS_NODE = "";
-
-    /**
-     * An endpoint withdrawal that some nodes have not acknowledged yet.
-     *
-     * @param nodes the nodes that may still send it new connections
-     */
-    private record PendingDrain(Set<String> nodes, CompletableFuture<Void> done) {}
+    /** How long a node that does not acknowledge an announcement may delay the start of a task. */
+    private static final int ANNOUNCE_MILLIS = 2000;
 
     private final Map<String, JoinedNetwork> networks;
     private final Supplier<NodeNetworkConfig> config;
@@ -41,10 +38,9 @@ final class ServiceAnnouncer {
     private final ServiceBindings bindings;
     private final OverlayTimer timer;
 
-    /** By endpoint id. */
-    private final Map<String, PendingDrain> pendingDrains = new HashMap<>();
+    private final PendingAcknowledgements announcements = new PendingAcknowledgements();
+    private final PendingAcknowledgements withdrawals = new PendingAcknowledgements();
 
-    private Set<String> members = Set.of();
     private @Nullable Gossip gossip;
 
     /**
@@ -107,21 +103,47 @@ final class ServiceAnnouncer {
         }
     }
 
-    /** Announces an endpoint's names and service, replacing its previous record. */
-    void announce(JoinedNetwork joined, String endpointId, EndpointRecord record) {
+    /** Replaces an endpoint's record, as {@link ClusterNetworks#announce} describes. */
+    CompletableFuture<Void> announce(JoinedNetwork joined, String endpointId, EndpointRecord record) {
+        if (record.equals(joined.own.get(endpointId))) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Set<String> nodes = membersIn(joined, bindings::isReachable);
+        nodes.removeIf(node -> !isAcknowledged(record, node));
+        CompletableFuture<Void> done = announcements.expect(endpointId, nodes);
+        applyLocally(joined, endpointId, record);
+        // Other nodes must not send traffic before this node can forward it.
+        services.whenApplied(timer.locked(() -> {
+            gossipLatestEndpoint(joined, endpointId);
+            announcements.acknowledge(endpointId, THIS_NODE);
+            if (!done.isDone()) {
+                timer.after(ANNOUNCE_MILLIS, () -> announcements.complete(endpointId));
+            }
+        }));
+        return done;
+    }
+
+    private void applyLocally(JoinedNetwork joined, String endpointId, EndpointRecord record) {
         EndpointRecord before = joined.own.put(endpointId, record);
-        if (!record.equals(before)) {
-            joined.invalidateNames();
-            bindings.changed(joined, before, record);
-            if (record.getServiceDisabled()) {
-                joined.serving.remove(endpointId);
-                gossipEndpoint(joined, endpointId, record);
-                syncAliases(joined, endpointId);
-            } else {
-                // Other nodes must not send traffic before this node can forward it.
-                services.whenApplied(timer.locked(() -> gossipLatestEndpoint(joined, endpointId)));
+        joined.invalidateNames();
+        bindings.changed(joined, before, record);
+    }
+
+    /** Returns the other live nodes that have a matching endpoint in a network. */
+    private Set<String> membersIn(JoinedNetwork joined, Predicate<PeerRecord> matches) {
+        Set<String> nodes = new HashSet<>();
+        for (JoinedNetwork.RemoteEntry<PeerRecord> peer : joined.peers.values()) {
+            if (bindings.members().containsKey(peer.owner()) && matches.test(peer.value())) {
+                nodes.add(peer.owner());
             }
         }
+        return nodes;
+    }
+
+    /** Whether this node and another acknowledge the announcement of such a record to each other. */
+    private boolean isAcknowledged(EndpointRecord record, String node) {
+        Gossip.Member member = bindings.members().get(node);
+        return !record.getServiceId().isEmpty() && member != null && member.acknowledgesAnnouncements();
     }
 
     private void gossipLatestEndpoint(JoinedNetwork joined, String endpointId) {
@@ -169,64 +191,58 @@ final class ServiceAnnouncer {
         if (record == null || record.getServiceDisabled()) {
             return Optional.empty();
         }
-        Set<String> nodes = new HashSet<>();
-        joined.peers.values().forEach(each -> nodes.add(each.owner()));
-        nodes.retainAll(members);
-        nodes.add(THIS_NODE);
-        PendingDrain drain = new PendingDrain(nodes, new CompletableFuture<>());
-        pendingDrains.put(endpointId, drain);
-        announce(joined, endpointId, record.toBuilder().setServiceDisabled(true).build());
-        services.whenApplied(timer.locked(() -> onAcknowledged(endpointId, THIS_NODE)));
-        List<String> dockerNodes = nodes.stream()
-                .filter(each -> !each.equals(THIS_NODE) && !bindings.runsSkep(each))
-                .toList();
+        Set<String> nodes = membersIn(joined, _ -> true);
+        CompletableFuture<Void> done = withdrawals.expect(endpointId, nodes);
+        EndpointRecord disabled = record.toBuilder().setServiceDisabled(true).build();
+        applyLocally(joined, endpointId, disabled);
+        joined.serving.remove(endpointId);
+        gossipEndpoint(joined, endpointId, disabled);
+        syncAliases(joined, endpointId);
+        services.whenApplied(timer.locked(() -> withdrawals.acknowledge(endpointId, THIS_NODE)));
+        List<String> dockerNodes =
+                nodes.stream().filter(each -> !bindings.runsSkep(each)).toList();
         if (!dockerNodes.isEmpty()) {
-            timer.after(DOCKER_DRAIN_MILLIS, () -> dockerNodes.forEach(each -> onAcknowledged(endpointId, each)));
+            timer.after(
+                    DOCKER_DRAIN_MILLIS, () -> dockerNodes.forEach(each -> withdrawals.acknowledge(endpointId, each)));
         }
-        return Optional.of(drain.done());
+        return Optional.of(done);
     }
 
-    /** Records that a node sends no new connections to an endpoint. */
-    void onAcknowledged(String endpointId, String node) {
-        PendingDrain drain = pendingDrains.get(endpointId);
-        if (drain != null && drain.nodes().remove(node)) {
-            completeDrains();
-        }
-    }
-
-    private void completeDrains() {
-        pendingDrains
-                .values()
-                .removeIf(each -> each.nodes().isEmpty() && each.done().complete(null));
+    void onAcknowledged(String endpointId, Change change, String node) {
+        (change == Change.ANNOUNCED ? announcements : withdrawals).acknowledge(endpointId, node);
     }
 
     /** Stops waiting for the acknowledgments of nodes that have left. */
     void onMembersChanged(Set<String> names) {
-        members = Set.copyOf(names);
-        pendingDrains
-                .values()
-                .forEach(each -> each.nodes().removeIf(node -> !node.equals(THIS_NODE) && !members.contains(node)));
-        completeDrains();
+        announcements.stopWaitingFor(node -> !names.contains(node));
+        withdrawals.stopWaitingFor(node -> !names.contains(node));
     }
 
-    /** Acknowledges another node's withdrawal, once this node's kernel has applied it. */
-    void acknowledge(Gossip.Entry withdrawal) {
+    /**
+     * Acknowledges another node's record. A withdrawal must have reached this node's kernel first. An announcement need
+     * not, because the kernel gets it no later than any withdrawal that follows.
+     */
+    void acknowledge(Gossip.Entry entry, EndpointRecord record) {
         Gossip current = gossip;
-        if (current != null) {
+        if (current == null) {
+            return;
+        }
+        if (record.getServiceDisabled()) {
+            Runnable send = () -> current.acknowledge(entry, Change.WITHDRAWN);
             services.whenApplied(() -> {
-                current.acknowledge(withdrawal);
-                ACK_RETRY_MILLIS.forEach(each -> timer.after(each, () -> current.acknowledge(withdrawal)));
+                send.run();
+                ACK_RETRY_MILLIS.forEach(each -> timer.after(each, send));
             });
+        } else if (isAcknowledged(record, entry.owner())) {
+            current.acknowledge(entry, Change.ANNOUNCED);
         }
     }
 
     /** Removes everything that was announced about an endpoint, and ends its drain. */
     void remove(JoinedNetwork joined, String endpointId) {
         EndpointRecord before = joined.own.remove(endpointId);
-        PendingDrain drain = pendingDrains.remove(endpointId);
-        if (drain != null) {
-            drain.done().complete(null);
-        }
+        announcements.complete(endpointId);
+        withdrawals.complete(endpointId);
         joined.gatewayBridgeAddresses.remove(endpointId);
         joined.serving.remove(endpointId);
         joined.aliases.remove(endpointId);

@@ -103,6 +103,10 @@ final class ServiceBindings {
         return !hosts.isEmpty() && joined.host(endpoint).filter(hosts::contains).isPresent();
     }
 
+    boolean isReachable(PeerRecord peer) {
+        return unreachable.isEmpty() || !unreachable.contains(Subnet.address(peer.getTunnelEndpointIp()));
+    }
+
     /** Updates the unreachable hosts: disables their tasks, and re-enables those of recovered hosts. */
     void setUnreachable(Set<InetAddress> now, Collection<JoinedNetwork> networks) {
         Set<InetAddress> changed = new HashSet<>(now);

@@ -16,6 +16,8 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -148,6 +150,54 @@ final class ClusterNetworksTest {
         run(hostOne, "ip", "link", "set", "u0", "mtu", "1330");
         one.join(dual, endpoint, x);
         assertThat(run(x, "ip", "address", "show", "eth0")).contains("mtu 1280", "fd00:1::2/64");
+    }
+
+    /** Joins a container on each node, and returns the gossip deliveries that are held back from then on. */
+    private List<Runnable> joinBothAndDelayGossip() throws IOException {
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
+        other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
+        List<Runnable> delayed = new ArrayList<>();
+        hub.delivery = delayed::add;
+        return delayed;
+    }
+
+    @Test
+    void announcementCompletesOnceOtherNodesKnowTheTask() throws IOException {
+        List<Runnable> delayed = joinBothAndDelayGossip();
+        ClusterNetworks owner = other;
+
+        // The lock keeps the announcement's timeout from running.
+        synchronized (owner) {
+            var announced = owner.announce(WEB.id(), "y", task("y", null));
+            var withdrawn = owner.withdraw(WEB.id(), "y").orElseThrow();
+            assertThat(announced).isNotDone();
+
+            delayed.removeFirst().run();
+            assertThat(servicesOfOne.backends.get(VIRTUAL))
+                    .containsExactly(new Backend(Subnet.address("10.0.1.3"), true));
+            assertThat(announced).isCompleted();
+            assertThat(withdrawn).isNotDone();
+
+            delayed.removeFirst().run();
+            assertThat(withdrawn).isCompleted();
+        }
+    }
+
+    @Test
+    void announcementGivesUpOnASilentNode() throws IOException {
+        var _ = joinBothAndDelayGossip();
+
+        assertThat(other.announce(WEB.id(), "y", task("y", null))).succeedsWithin(Duration.ofSeconds(60));
+    }
+
+    @Test
+    void announcementDoesNotWaitForOlderReleases() throws IOException {
+        hub.meta = "skep/2";
+        var _ = joinBothAndDelayGossip();
+
+        assertThat(other.announce(WEB.id(), "y", task("y", null))).isCompleted();
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -16,6 +17,12 @@ import java.util.stream.Collectors;
 final class GossipHub {
     private final List<Node> nodes = new ArrayList<>();
     private int number;
+
+    /** Runs the delivery of each new or changed entry; a test replaces it to delay them. */
+    Executor delivery = Runnable::run;
+
+    /** The metadata of all members. */
+    String meta = Gossip.META;
 
     Gossip open(NodeNetworkConfig place, Gossip.Listener listener) {
         Node node = new Node("node" + ++number, place.advertised(), listener);
@@ -44,8 +51,7 @@ final class GossipHub {
 
     private void notifyMembers() {
         Map<String, Gossip.Member> members = nodes.stream()
-                .collect(Collectors.toMap(
-                        each -> each.name, each -> new Gossip.Member(each.name, each.address, Gossip.META)));
+                .collect(Collectors.toMap(each -> each.name, each -> new Gossip.Member(each.name, each.address, meta)));
         nodes.forEach(each -> each.listener.membersChanged(members));
     }
 
@@ -108,7 +114,7 @@ final class GossipHub {
         public void put(String networkId, String table, String key, ByteString value) {
             Entry entry = new Entry(networkId, table, key, value, name);
             entries.put(table + key, entry);
-            othersIn(networkId).forEach(each -> each.listener.put(entry));
+            othersIn(networkId).forEach(each -> delivery.execute(() -> each.listener.put(entry)));
         }
 
         @Override
@@ -120,10 +126,10 @@ final class GossipHub {
         }
 
         @Override
-        public void acknowledge(Entry entry) {
+        public void acknowledge(Entry entry, Change change) {
             nodes.stream()
                     .filter(each -> each.name.equals(entry.owner()))
-                    .forEach(each -> each.listener.acknowledged(entry.networkId(), entry.key(), name));
+                    .forEach(each -> each.listener.acknowledged(entry.networkId(), entry.key(), change, name));
         }
 
         @Override

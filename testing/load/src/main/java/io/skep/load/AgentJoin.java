@@ -27,6 +27,10 @@ final class AgentJoin {
     private static final int TRIES_MAX = 20;
     private static final long TRY_DELAY_MILLIS = 2000;
     private static final long CALL_TIMEOUT_MILLIS = 5000;
+
+    /** Long, because a Docker manager creates another node for each retry of this call. */
+    private static final long ISSUE_TIMEOUT_MILLIS = 60_000;
+
     private static final long POLL_DELAY_FIRST_MILLIS = 200;
     private static final long POLL_DELAY_MAX_MILLIS = 30_000;
 
@@ -94,7 +98,7 @@ final class AgentJoin {
     private void requestCertificate(TrustRoot root) {
         ManagedChannel channel = links.anonymous(manager, root);
         NodeCAGrpc.newStub(channel)
-                .withDeadlineAfter(CALL_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(ISSUE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .issueNodeCertificate(
                         IssueNodeCertificateRequest.newBuilder()
                                 .setCsr(request.pem())
@@ -127,7 +131,10 @@ final class AgentJoin {
                                     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
                                         pollLater(channel, root, nodeId);
                                     } else {
-                                        retry(channel, status, () -> requestCertificate(root));
+                                        retry(
+                                                channel,
+                                                status,
+                                                () -> poll(links.anonymous(manager, root), root, nodeId));
                                     }
                                 }));
     }

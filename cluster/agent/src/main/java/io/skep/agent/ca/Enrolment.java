@@ -105,8 +105,9 @@ public final class Enrolment {
                             + String.format(Locale.ROOT, "%064x", new BigInteger(token.digest(), 36)),
                     null);
         }
+        // One key for all attempts, so that the manager recognizes a retry.
+        CertificateRequest request = CertificateRequest.generate();
         NodeCredentials credentials = withRetries(address, () -> channels.anonymous(address, root), channel -> {
-            CertificateRequest request = CertificateRequest.generate();
             ByteString chain = caClient(channel).issueCertificate(request, tokenText, availability);
             return NodeCredentials.acceptFromManager(root, chain, request, clock.instant());
         });

@@ -3,6 +3,8 @@ package io.skep.manager.ca;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.skep.certs.Identifiers;
+import io.skep.common.Digests;
 import io.skep.control.model.IdSource;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.rpc.AsyncResponses;
@@ -60,7 +62,7 @@ public final class NodeCertificateService extends NodeCAGrpc.NodeCAImplBase {
             asked.setToken(request.getToken()).setNewNodeId(ids.nextId());
         }
         Command command = Command.newBuilder()
-                .setRequestId(ids.nextId())
+                .setRequestId(caller == null ? joinRequestId(request) : ids.nextId())
                 .setRequestCertificate(asked)
                 .build();
         AsyncResponses.send(router.execute(command), response, executed -> {
@@ -73,6 +75,11 @@ public final class NodeCertificateService extends NodeCAGrpc.NodeCAImplBase {
                             (node == null ? result.getNode() : node).getSpec().getMembership())
                     .build();
         });
+    }
+
+    /** A retried join has the same token and key, and so gets the node of its first attempt instead of a second one. */
+    private static String joinRequestId(IssueNodeCertificateRequest request) {
+        return Identifiers.of(Digests.sha256().digest(request.toByteArray()));
     }
 
     /** Answers at once when the state is final, and otherwise when it becomes so; the caller ends the wait. */

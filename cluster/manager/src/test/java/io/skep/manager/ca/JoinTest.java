@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.certs.CredentialException;
+import io.skep.certs.swarm.CertificateRequest;
 import io.skep.certs.swarm.JoinToken;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.RootCertificateAuthority;
@@ -81,6 +82,22 @@ class JoinTest {
         assertThat(node.getRole()).isEqualTo(NodeRole.WORKER);
         assertThat(node.getSpec().getMembership()).isEqualTo(NodeSpec.Membership.ACCEPTED);
         assertThat(node.getCertificate().getStatus().getState()).isEqualTo(IssuanceStatus.State.ISSUED);
+    }
+
+    @Test
+    void retriedJoinCreatesOneNode() {
+        IssueNodeCertificateRequest.Builder request = IssueNodeCertificateRequest.newBuilder()
+                .setToken(TestCluster.workerToken(manager))
+                .setCsr(CertificateRequest.generate().pem());
+        String first = issue(request);
+
+        assertThat(issue(request)).isEqualTo(first);
+        assertThat(issue(request.setCsr(CertificateRequest.generate().pem()))).isNotEqualTo(first);
+        assertFails(() -> issue(request.setToken("SWMTKN-1-wrong")), Status.Code.INVALID_ARGUMENT, "valid join token");
+    }
+
+    private String issue(IssueNodeCertificateRequest.Builder request) {
+        return worker.anonymous().issueNodeCertificate(request.build()).getNodeId();
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
 import io.skep.store.Transaction;
@@ -14,6 +15,7 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RootCA;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -75,6 +77,10 @@ public final class RestoredCluster {
         Cluster.Builder cluster = backup.cluster().toBuilder().setReconnectUntil(Times.of(now.plus(workerTimeout)));
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));
+        }
+        if (transaction.state().volumes().values().stream().anyMatch(VolumeRecord::hasRestored)) {
+            // An older manager would start tasks on stale copies, and reuse the lost cluster's generations.
+            cluster.setFeatureLevel(Math.max(cluster.getFeatureLevel(), FeatureLevel.APPLICATIONS));
         }
         transaction.put(Kind.CLUSTER, cluster.build());
         return transaction.commit();

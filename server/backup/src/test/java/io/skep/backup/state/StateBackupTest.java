@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.command.FeatureGate;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.VolumeRecord;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -72,6 +74,26 @@ final class StateBackupTest {
                 .isGreaterThan(restored.version() + 1000);
         assertThat(state(RestoredCluster.prepare(backup, Duration.ZERO, NOW), "pi"))
                 .isEqualTo(NodeStatus.State.DOWN);
+    }
+
+    @Test
+    void restoredPinnedVolumesKeepOlderManagersOut() {
+        Transaction pinned = new Transaction(STATE, NOW);
+        pinned.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder()
+                        .setName("data")
+                        .setKind(VolumeRecord.Kind.PINNED)
+                        .setNodeId("pi")
+                        .setGeneration(1)
+                        .build());
+        ClusterState with = RestoredCluster.prepare(StateBackup.of(pinned.commit(), "oak", true, NOW), WAIT, NOW);
+        ClusterState without = RestoredCluster.prepare(backup, WAIT, NOW);
+
+        assertThat(FeatureGate.rejectManager(with, "elm", FeatureLevel.VOLUMES))
+                .hasMessageContaining("the cluster uses level 5");
+        assertThat(FeatureGate.rejectManager(without, "elm", FeatureLevel.VOLUMES))
+                .isNull();
     }
 
     @Test

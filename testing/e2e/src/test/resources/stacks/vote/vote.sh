@@ -1,4 +1,5 @@
 #!/bin/sh
-# GET /?WORD votes for it.
+# GET /?WORD votes for it. An empty word would take a vote out of the queue.
+word=${QUERY_STRING:-nobody}
 echo
-timeout 5 wget -q -O - "http://queue/?$QUERY_STRING" && echo "$REMOTE_ADDR voted for $QUERY_STRING"
+timeout 5 wget -q -O - "http://queue/?$word" && echo "$REMOTE_ADDR voted for $word"

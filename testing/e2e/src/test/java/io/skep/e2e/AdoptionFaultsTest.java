@@ -35,7 +35,7 @@ final class AdoptionFaultsTest {
 
     @Test
     void adoptsDocker28ThroughAFailureAtEachStep() throws IOException, InterruptedException {
-        try (AdoptionLab swarm = new AdoptionLab("adf", "10.62.92", 3)) {
+        try (AdoptionLab swarm = new AdoptionLab("adf", 3)) {
             swarm.useNewerDocker();
             swarm.createSwarm(true);
             String options = "--unlock-key-file key --yes";
@@ -72,7 +72,7 @@ final class AdoptionFaultsTest {
 
     @Test
     void adoptsDocker20AfterAnUndoFromEachStage() throws IOException, InterruptedException {
-        try (AdoptionLab swarm = new AdoptionLab("adu", "10.62.93", 3)) {
+        try (AdoptionLab swarm = new AdoptionLab("adu", 3)) {
             swarm.createSwarm(false);
             try (HttpLoad traffic = swarm.startTraffic()) {
                 swarm.killAt("adu1: replacing Docker", "--yes");

@@ -43,8 +43,8 @@ final class AdoptionLab implements AutoCloseable {
     private String workerContainers = "";
 
     /** Boots the hosts, which are in no swarm yet. */
-    AdoptionLab(String prefix, String net, int managerCount) throws IOException {
-        lab = new DebianLab(prefix, net);
+    AdoptionLab(String prefix, int managerCount) throws IOException {
+        lab = new DebianLab(prefix);
         try {
             hosts = lab.addWithDocker(IntStream.rangeClosed(1, managerCount + 2).toArray());
         } catch (RuntimeException e) {

@@ -18,7 +18,7 @@ final class AdoptionTest {
 
     @Test
     void adoptsAndReturns() throws IOException, InterruptedException {
-        try (AdoptionLab swarm = new AdoptionLab("ado", "10.62.94", 1)) {
+        try (AdoptionLab swarm = new AdoptionLab("ado", 1)) {
             swarm.createSwarm(true);
             DebianHost manager = swarm.first();
             String pinned = pinByDigest(swarm);

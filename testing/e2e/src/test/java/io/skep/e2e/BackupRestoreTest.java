@@ -35,7 +35,7 @@ class BackupRestoreTest {
     private static final String IMAGE = "localhost:5000/app:1";
     private static final String NOTES_IMAGE = "localhost:5000/notes:1";
 
-    private final Lab lab = new Lab("backup", "10.62.77");
+    private final Lab lab = new Lab("backup");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost first = lab.add(1);
     private final LabHost worker = lab.add(2);

@@ -18,7 +18,7 @@ class CgroupV2Test {
     private static final String ONLY_UNIFIED =
             "umount -R /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup; exec \"$@\"";
 
-    private final Lab lab = new Lab("unicg", "10.98.3");
+    private final Lab lab = new Lab("unicg");
 
     @AfterEach
     void close() {

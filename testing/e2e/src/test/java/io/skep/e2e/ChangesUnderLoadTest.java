@@ -43,7 +43,7 @@ class ChangesUnderLoadTest {
               motd: {file: motd, labels: {io.skep.rotate: "true"}}
             """;
 
-    private final Lab lab = new Lab("changes", "10.91.61");
+    private final Lab lab = new Lab("changes");
     private final LabSwarm swarm = new LabSwarm(lab);
 
     @TempDir

@@ -25,7 +25,7 @@ class CiPipelineTest {
             deploy: {mode: global, endpoint_mode: dnsrr, update_config: {parallelism: 0}}
         """;
 
-    private final Lab lab = new Lab("ship", "10.87.6");
+    private final Lab lab = new Lab("ship");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost first = lab.add(1);
     private final LabHost second = lab.add(2);

@@ -32,7 +32,7 @@ final class ClusterApplyTest {
     private final ProvisionedLab laptop;
 
     ClusterApplyTest() throws IOException {
-        lab = new DebianLab("cla", "10.62.71");
+        lab = new DebianLab("cla");
         laptop = new ProvisionedLab(lab);
     }
 

@@ -95,7 +95,7 @@ final class ClusterFaultsTest {
 
     @Test
     void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException {
-        try (DebianLab lab = new DebianLab("clu", "10.62.72")) {
+        try (DebianLab lab = new DebianLab("clu")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
             Path current = packages(lab);
@@ -180,7 +180,7 @@ final class ClusterFaultsTest {
 
     @Test
     void finishesAfterAKillInEachPhase() throws IOException {
-        try (DebianLab lab = new DebianLab("clk", "10.62.73")) {
+        try (DebianLab lab = new DebianLab("clk")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = new ArrayList<>(lab.addBare(1, 2));
             hosts.addAll(lab.addWithDocker(3));
@@ -218,14 +218,14 @@ final class ClusterFaultsTest {
 
     @Test
     void followsEditsAndResets() throws IOException {
-        try (DebianLab lab = new DebianLab("cle", "10.62.75")) {
+        try (DebianLab lab = new DebianLab("cle")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = new ArrayList<>(lab.addBare(1, 2));
             hosts.addAll(lab.addWithDocker(3));
             lab.shell("cp " + DebianLab.packages() + "/*.deb .").expect();
             laptop.installSkep("skep-client.tar.gz");
             String manager = "address: " + hosts.get(0).name() + ", role: manager";
-            laptop.write("", manager, "address: 10.62.75.2", "address: 10.62.75.3, engine: docker");
+            laptop.write("", manager, "address: " + lab.net() + ".2", "address: " + lab.net() + ".3, engine: docker");
             laptop.apply(0, "");
 
             String certificate =
@@ -234,15 +234,15 @@ final class ClusterFaultsTest {
             for (int i = 1; i <= 2; i++) {
                 // Docker drops the overlay traffic of a node that sends from another address than it advertises.
                 hosts.get(i)
-                        .shell("ip address add %1$s/24 dev eth0; ip route replace 10.62.75.0/24 dev eth0 src %1$s"
-                                .formatted("10.62.75.10" + (i + 1)))
+                        .shell("ip address add %1$s/24 dev eth0; ip route replace %2$s.0/24 dev eth0 src %1$s"
+                                .formatted(lab.net() + ".10" + (i + 1), lab.net()))
                         .expect();
             }
             laptop.write(
                     "backup: {repository: /srv/backups, keep-last: 5}",
                     manager,
-                    "address: 10.62.75.102",
-                    "address: 10.62.75.103, engine: docker");
+                    "address: " + lab.net() + ".102",
+                    "address: " + lab.net() + ".103, engine: docker");
             laptop.apply(0, "--renew-certificates");
             assertThat(onEach(hosts, certificate)).doesNotContainAnyElementsOf(certificates);
             assertThat(laptop.nodes()).hasSize(3);
@@ -251,7 +251,7 @@ final class ClusterFaultsTest {
                                 0,
                                 lab.network().cli() + " --context home-"
                                         + hosts.get(i).name() + " info --format '{{.Swarm.NodeAddr}}'"))
-                        .isEqualTo("10.62.75.10" + (i + 1));
+                        .isEqualTo(lab.net() + ".10" + (i + 1));
             }
             assertThat(laptop.run(0, "skep backup status --context home")).contains("/srv/backups");
             assertThat(laptop.run(0, "skep cluster plan")).isEqualTo("No changes.");
@@ -269,7 +269,7 @@ final class ClusterFaultsTest {
     /** The clone builds itself and all packages first. It has the last commit, not the working tree. */
     @Test
     void clonesAndRunsTheThreeCommands() throws IOException {
-        try (DebianLab lab = new DebianLab("clg", "10.62.76")) {
+        try (DebianLab lab = new DebianLab("clg")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2);
             hosts.get(1)
@@ -293,7 +293,7 @@ final class ClusterFaultsTest {
     @Test
     void measuresThreeAndTenHosts() throws IOException {
         for (int count : List.of(3, 10)) {
-            try (DebianLab lab = new DebianLab("clt", "10.62.74")) {
+            try (DebianLab lab = new DebianLab("clt")) {
                 ProvisionedLab laptop = new ProvisionedLab(lab);
                 List<DebianHost> hosts =
                         lab.addBare(IntStream.rangeClosed(1, count).toArray());

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ClusterImagesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    private final Lab lab = new Lab("imgs", "10.87.4");
+    private final Lab lab = new Lab("imgs");
 
     @AfterEach
     void close() {

@@ -23,7 +23,7 @@ class ClusterStorageTest {
 
     @Test
     void replicatesSharedVolumesToThreeHosts() throws IOException {
-        try (DebianLab lab = new DebianLab("glu", "10.62.93")) {
+        try (DebianLab lab = new DebianLab("glu")) {
             List<DebianHost> hosts = lab.addBare(1, 2, 3);
             DebianHost manager = hosts.getFirst();
             List<DebianHost> workers = hosts.subList(1, 3);
@@ -48,7 +48,7 @@ class ClusterStorageTest {
                                 .out());
             }
             assertThat(manager.shell("gluster volume get skep auth.allow").expect())
-                    .contains("10.62.93.1,10.62.93.2,10.62.93.3");
+                    .contains("%1$s.1,%1$s.2,%1$s.3".formatted(lab.net()));
 
             DebianHost crashed = workers.getFirst();
             crashed.shell("systemctl kill --signal=KILL skep-storage").expect();

@@ -21,8 +21,8 @@ final class ComparisonClusters implements AutoCloseable {
 
     /** Makes the hosts and starts their engines, which are in no swarm yet; all are asked with that docker CLI. */
     ComparisonClusters(String cli) {
-        skep = new Lab("opsk", "10.95.4", cli);
-        docker = new Lab("opdk", "10.95.5", cli);
+        skep = new Lab("opsk", cli);
+        docker = new Lab("opdk", cli);
         CompletableFuture<Void> other = CompletableFuture.runAsync(
                 () -> start(docker, docker.addNewerDocker(1), EngineKind.DOCKER), Thread::startVirtualThread);
         start(skep, skep.add(1), EngineKind.SKEP);

@@ -56,7 +56,7 @@ class ComposeCorpusTest {
     @Test
     void filesDeployOrNameTheKey() throws IOException {
         Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
-        try (Lab lab = new Lab("corpus", "10.93.26");
+        try (Lab lab = new Lab("corpus");
                 Stream<Path> all = Files.walk(Path.of(System.getProperty("skep.compose.corpus")))) {
             LabHost manager = lab.add(1);
             manager.startWithContainers();

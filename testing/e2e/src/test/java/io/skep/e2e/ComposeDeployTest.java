@@ -151,7 +151,7 @@ class ComposeDeployTest {
                   migrate: {condition: service_completed_successfully}
             """;
 
-    private final Lab lab = new Lab("comp", "10.93.24");
+    private final Lab lab = new Lab("comp");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

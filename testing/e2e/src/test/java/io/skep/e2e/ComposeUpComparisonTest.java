@@ -83,7 +83,7 @@ class ComposeUpComparisonTest {
 
     @BeforeAll
     void start() {
-        lab = new Lab("upcmp", "10.141.1");
+        lab = new Lab("upcmp");
         manager = lab.add(1);
         LabHost worker = lab.add(2);
         docker = lab.addNewerDocker(3);

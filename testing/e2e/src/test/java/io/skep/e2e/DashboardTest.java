@@ -31,7 +31,7 @@ class DashboardTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final Path STACK_FILE = HOME.resolve("testing/e2e/src/test/resources/dashboard/shop.yaml");
 
-    private final Lab lab = new Lab("page", "10.93.5");
+    private final Lab lab = new Lab("page");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final List<Process> servers = new ArrayList<>();
     private LabHost manager;

@@ -52,7 +52,7 @@ final class DataCampaign {
         for (int managers : phases) {
             log("seed " + seed + ", managers: " + managers);
             Path folder = Files.createDirectories(Path.of(arguments[2], "managers-" + managers));
-            try (Lab lab = new Lab("dataf", "10.95.1")) {
+            try (Lab lab = new Lab("dataf")) {
                 LedgerCluster cluster = LedgerCluster.form(lab, managers);
                 try (LedgerClient client = new LedgerClient(lab.hosts())) {
                     findings.addAll(new DataCampaign(cluster, client, new Random(seed * 4 + managers)).run(each));

@@ -31,9 +31,9 @@ final class DebianLab implements AutoCloseable {
     private final Path laptop;
     private final List<DebianHost> hosts = new ArrayList<>();
 
-    /** Creates a lab without hosts; the parameters are those of {@link Lab#Lab(String, String)}. */
-    DebianLab(String prefix, String net) throws IOException {
-        network = new Lab(prefix, net);
+    /** Creates a lab without hosts; the parameter is that of {@link Lab#Lab(String)}. */
+    DebianLab(String prefix) throws IOException {
+        network = new Lab(prefix);
         laptop = network.state().resolve("laptop");
         Shell.run("rm", "-rf", laptop.toString()).expect();
         Path ssh = Files.createDirectories(laptop.resolve(".ssh"));
@@ -78,6 +78,11 @@ final class DebianLab implements AutoCloseable {
                         echo "$directory"
                         """, HOME.toString()))
                 .expect());
+    }
+
+    /** Returns the first three octets of the hosts' addresses. */
+    String net() {
+        return network.net();
     }
 
     /** Boots hosts without Docker, in parallel. */

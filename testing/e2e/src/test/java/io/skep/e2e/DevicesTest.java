@@ -68,7 +68,7 @@ class DevicesTest {
             }
             """;
 
-    private final Lab lab = new Lab("devs", "10.93.47");
+    private final Lab lab = new Lab("devs");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests what a node removes from a small disk that fills up, and what it keeps. */
 @ExtendWith(FailureDiagnostics.class)
 class DiskCollectionTest {
-    private final Lab lab = new Lab("diskgc", "10.62.4");
+    private final Lab lab = new Lab("diskgc");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost host = lab.add(1, "--disk", "256M");
     private final String data = host.directory() + "/data";

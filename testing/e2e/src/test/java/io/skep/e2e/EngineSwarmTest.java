@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests Skep nodes that run containers, in a Skep cluster and as workers of Docker managers. */
 @ExtendWith(FailureDiagnostics.class)
 class EngineSwarmTest {
-    private final Lab lab = new Lab("engsw", "10.98.0");
+    private final Lab lab = new Lab("engsw");
     private final List<LabRegistry> registries = new ArrayList<>();
 
     @AfterEach

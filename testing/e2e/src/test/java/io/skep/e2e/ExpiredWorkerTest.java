@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class ExpiredWorkerTest {
-    private final Lab lab = new Lab("expir", "10.62.2");
+    private final Lab lab = new Lab("expir");
     private final Instant issued = Instant.now().minus(Duration.ofDays(400));
     private final RootCertificateAuthority authority = RootCertificateAuthority.create(issued);
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FaultToleranceTest {
-    private final Lab lab = new Lab("fail", "10.92.0");
+    private final Lab lab = new Lab("fail");
     private final LabSwarm swarm = new LabSwarm(lab);
 
     @BeforeAll

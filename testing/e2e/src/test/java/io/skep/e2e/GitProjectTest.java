@@ -31,7 +31,7 @@ class GitProjectTest {
                   - ./acme.json:/acme.json
             """;
 
-    private final Lab lab = new Lab("gitprj", "10.141.2");
+    private final Lab lab = new Lab("gitprj");
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);
     private Path project = lab.state().resolve("first");

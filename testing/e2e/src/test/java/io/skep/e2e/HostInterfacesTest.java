@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests a node that advertises an interface other than the LAN's, on which a floating address comes and goes. */
 @ExtendWith(FailureDiagnostics.class)
 class HostInterfacesTest {
-    private final Lab lab = new Lab("ifaces", "10.141.23");
+    private final Lab lab = new Lab("ifaces");
     private final LabHost host = lab.add(1);
 
     @AfterEach

@@ -19,7 +19,7 @@ class HostRepairTest {
     private static final int CONTAINER_PORT = 8081;
     private static final String SERVER = "echo hello >/tmp/name; httpd -f -p 80 -h /tmp & trap 'exit 0' TERM; wait";
 
-    private final Lab lab = new Lab("repair", "10.91.17");
+    private final Lab lab = new Lab("repair");
 
     @AfterEach
     void close() {

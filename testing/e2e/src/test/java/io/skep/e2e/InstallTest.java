@@ -42,7 +42,7 @@ class InstallTest {
 
     @Test
     void theDebianPackageIsInstalledUsedOverSshUpgradedAndPurged() throws IOException {
-        try (DebianLab lab = new DebianLab("deb", "10.62.3")) {
+        try (DebianLab lab = new DebianLab("deb")) {
             DebianHost board = lab.addBare(1).getFirst();
             Files.copy(folder.resolve(PACKAGE), board.directory().resolve("skep.deb"));
             List<String> filesBefore = board.shell(FILES).lines();

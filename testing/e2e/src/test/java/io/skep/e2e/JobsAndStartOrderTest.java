@@ -87,7 +87,7 @@ class JobsAndStartOrderTest {
               host: {external: true, name: host}
             """;
 
-    private final Lab lab = new Lab("jobs", "10.93.124");
+    private final Lab lab = new Lab("jobs");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost first = lab.add(1, "--disk", "512m");
     private final LabHost second = lab.add(2, "--disk", "512m");

@@ -30,7 +30,7 @@ class KeptDataTest {
               deploy: &deploy {update_config: {monitor: 1s}}
             """;
 
-    private final Lab lab = new Lab("kept", "10.141.90");
+    private final Lab lab = new Lab("kept");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class KilledBuildTest {
-    private final Lab lab = new Lab("kill", "10.87.8");
+    private final Lab lab = new Lab("kill");
     private final LabHost host = lab.add(1);
 
     @AfterEach

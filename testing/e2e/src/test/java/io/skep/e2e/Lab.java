@@ -26,23 +26,31 @@ final class Lab implements AutoCloseable {
     private final Map<Integer, LabHost> hosts = new TreeMap<>();
 
     /**
-     * Makes a lab.
+     * Creates a lab on a free subnet.
      *
      * @param prefix begins the names of its hosts; unique among the labs of the machine, at most 6 characters
-     * @param net first three octets of its addresses
      */
-    Lab(String prefix, String net) {
-        this(prefix, net, "docker");
+    Lab(String prefix) {
+        this(prefix, "docker");
     }
 
     /** Makes a lab whose engines are asked with another docker CLI than the one that the shell finds first. */
-    Lab(String prefix, String net, String cli) {
+    Lab(String prefix, String cli) {
+        this(prefix, LabSubnets.allocate(), cli);
+    }
+
+    private Lab(String prefix, String net, String cli) {
         this.prefix = prefix;
         this.net = net;
         this.cli = cli;
         this.state = Path.of("/var/tmp/skep-e2e-" + prefix);
         hosts("down");
         OPEN.add(this);
+    }
+
+    /** Creates a lab for stored data that contains its hosts' addresses; {@code net} is their first three octets. */
+    static Lab onSubnet(String prefix, String net) {
+        return new Lab(prefix, net, "docker");
     }
 
     /** Returns the labs that are not closed yet. */

@@ -20,7 +20,7 @@ class LoadTest {
     @ParameterizedTest
     @EnumSource(names = {"SKEP", "DOCKER"})
     void simulatedAgentsJoinAsWorkers(EngineKind managers) throws Exception {
-        try (Lab lab = new Lab("load", "10.95.6")) {
+        try (Lab lab = new Lab("load")) {
             LabHost manager = lab.add(1);
             manager.start(managers);
             LabSwarm swarm = new LabSwarm(lab);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests one of three managers whose disk is full: it serves requests, and is counted out until it has space again. */
 @ExtendWith(FailureDiagnostics.class)
 class ManagerFullDiskTest {
-    private final Lab lab = new Lab("mfull", "10.93.138");
+    private final Lab lab = new Lab("mfull");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost first = lab.add(1);
     private final LabHost second = lab.add(2);

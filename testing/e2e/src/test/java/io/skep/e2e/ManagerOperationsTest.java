@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ManagerOperationsTest {
-    private final Lab lab = new Lab("mgrs", "10.95.1");
+    private final Lab lab = new Lab("mgrs");
 
     @AfterAll
     void close() {

@@ -18,7 +18,7 @@ final class ManualCluster implements AutoCloseable {
             Path.of(System.getProperty("skep.newer.docker")).resolveSibling("sshd");
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    private final Lab lab = new Lab("manual", "10.93.41");
+    private final Lab lab = new Lab("manual");
 
     void start() throws IOException {
         var _ = EngineKind.skepd();

@@ -35,7 +35,7 @@ class MeshPathsTest {
             while ($from = recv(S, $_, 9, 0)) { send(S, $ENV{VERSION}, 0, $from) }
             """;
 
-    private final Lab lab = new Lab("mesh", "10.91.9");
+    private final Lab lab = new Lab("mesh");
     private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach

@@ -41,7 +41,7 @@ class MonitoringTest {
             "swarm_store_lookup_latency_seconds",
             "swarm_store_memory_store_lock_duration_seconds");
 
-    private final Lab lab = new Lab("mon", "10.93.25");
+    private final Lab lab = new Lab("mon");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

@@ -28,7 +28,7 @@ class NetworkChurnTest {
         done
         """;
 
-    private final Lab lab = new Lab("churn", "10.91.6");
+    private final Lab lab = new Lab("churn");
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);
 

@@ -33,7 +33,7 @@ class NetworkModesTest {
     private static final String APP = "hostname >/tmp/index.html; httpd -h /tmp;"
             + " trap 'touch /stopping; while [ -e /linger ]; do sleep 0.1; done; exit 0' TERM; sleep 3600 & wait";
 
-    private final Lab lab = new Lab("nmode", "10.141.40");
+    private final Lab lab = new Lab("nmode");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

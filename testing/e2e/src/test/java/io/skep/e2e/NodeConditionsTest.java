@@ -19,7 +19,7 @@ class NodeConditionsTest {
     private static final String OVERLAP =
             "subnet 10.0.1.0/24 of network ingress overlaps the host's network 10.0.0.0/16";
 
-    private final Lab lab = new Lab("cond", "10.93.21");
+    private final Lab lab = new Lab("cond");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2, "--disk", "128M");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodeIdentityTest {
-    private final Lab lab = new Lab("nodeid", "10.62.41");
+    private final Lab lab = new Lab("nodeid");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1, "--disk", "300M");
     private final LabHost worker = lab.add(2);

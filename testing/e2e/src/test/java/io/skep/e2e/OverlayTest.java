@@ -44,7 +44,7 @@ class OverlayTest {
             done
             """;
 
-    private final Lab lab = new Lab("ovlay", "10.96.0");
+    private final Lab lab = new Lab("ovlay");
 
     @AfterEach
     void close() {

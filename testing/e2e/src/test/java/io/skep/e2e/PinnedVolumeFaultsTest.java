@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PinnedVolumeFaultsTest {
-    private final Lab lab = new Lab("pin", "10.93.71");
+    private final Lab lab = new Lab("pin");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost skep = lab.add(2, "--disk", "256m");

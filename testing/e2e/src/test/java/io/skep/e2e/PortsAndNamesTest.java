@@ -32,7 +32,7 @@ class PortsAndNamesTest {
             wait
             """;
 
-    private final Lab lab = new Lab("pnames", "10.141.30");
+    private final Lab lab = new Lab("pnames");
     private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach

@@ -32,7 +32,7 @@ class ProcessViewTest {
     /** Under nohup, runc passes the ignored SIGHUP on to some containers of either engine. */
     private static final String DEFAULT_HANGUP = "--default-signal=HUP";
 
-    private final Lab lab = new Lab("pview", "10.141.21");
+    private final Lab lab = new Lab("pview");
 
     @AfterEach
     void close() {

@@ -68,7 +68,7 @@ class ProjectFilesTest {
     private static final String LISTING = "cd \"$1\" && find . -printf '%p %y %m %U:%G %T@ %n %l\\n' | sort"
             + " && find . -type f -exec sha256sum {} + | sort";
 
-    private final Lab lab = new Lab("pfile", "10.141.70");
+    private final Lab lab = new Lab("pfile");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

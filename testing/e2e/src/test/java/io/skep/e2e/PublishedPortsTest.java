@@ -29,7 +29,7 @@ class PublishedPortsTest {
             wait
             """;
 
-    private final Lab lab = new Lab("ports", "10.91.4");
+    private final Lab lab = new Lab("ports");
 
     @AfterEach
     void close() {

@@ -35,7 +35,7 @@ class RealApplicationsTest {
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(3);
 
-    private final Lab lab = new Lab("apps", "10.141.60");
+    private final Lab lab = new Lab("apps");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

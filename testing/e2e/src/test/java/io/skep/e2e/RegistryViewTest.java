@@ -31,7 +31,7 @@ class RegistryViewTest {
     private static final Path DIFFERENCES =
             Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/registry/differences");
 
-    private final Lab lab = new Lab("rview", "10.141.36");
+    private final Lab lab = new Lab("rview");
     private final LabHost docker = lab.addNewerDocker(1);
     private final LabHost skep = lab.add(2);
     private Map<String, Case> ofDocker;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class RestoreWithDockerWorkerTest {
-    private final Lab lab = new Lab("restdw", "10.62.78");
+    private final Lab lab = new Lab("restdw");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost lost = lab.add(1);
     private final LabHost worker = lab.add(2);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class RuntimeOutageTest {
     private static final String CAUSE = "containerd is not responding";
 
-    private final Lab lab = new Lab("hung", "10.93.137");
+    private final Lab lab = new Lab("hung");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Grows a cluster from {@code swarm init} to five nodes, and takes a service through its lifecycle. */
 @ExtendWith(FailureDiagnostics.class)
 class ServiceLifecycleTest {
-    private final Lab lab = new Lab("life", "10.91.0");
+    private final Lab lab = new Lab("life");
 
     @AfterEach
     void close() {

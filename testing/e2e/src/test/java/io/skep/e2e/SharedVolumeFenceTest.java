@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class SharedVolumeFenceTest {
     private static final String ROOT = "/run/shared";
 
-    private final Lab lab = new Lab("fence", "10.62.3");
+    private final Lab lab = new Lab("fence");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost cutOff = lab.add(2);

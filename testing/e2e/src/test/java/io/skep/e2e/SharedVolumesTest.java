@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class SharedVolumesTest {
-    private final Lab lab = new Lab("shvol", "10.62.1");
+    private final Lab lab = new Lab("shvol");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost host = lab.add(1);
 

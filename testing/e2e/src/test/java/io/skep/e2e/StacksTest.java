@@ -27,7 +27,7 @@ class StacksTest {
     private static final List<String> PROGRAMS =
             List.of("/usr/bin/perl", "/usr/lib/git-core/git-daemon", "/usr/bin/git", "/usr/bin/docker-registry");
 
-    private final Lab lab = new Lab("stack", "10.71.3");
+    private final Lab lab = new Lab("stack");
     private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach

@@ -24,7 +24,7 @@ class StoredDataTest {
     @ValueSource(ints = {1, 2, 3, 4, 5})
     void readsDataOfEveryStoredFormat(int format) throws Exception {
         // Both names are in the data.
-        try (Lab lab = new Lab("stored", "10.97.0")) {
+        try (Lab lab = Lab.onSubnet("stored", "10.97.0")) {
             LabHost host = lab.add(1);
             Path root = Files.createDirectories(host.directory().resolve("data"));
             Path file = DATA.resolve("format-" + format + ".tar.xz");

@@ -56,7 +56,7 @@ final class Torture {
         Duration duration = Duration.ofSeconds(Long.parseLong(arguments[0]));
         long seed = Long.parseLong(arguments[1]);
         boolean good;
-        try (Lab lab = new Lab("tort", "10.95.0")) {
+        try (Lab lab = new Lab("tort")) {
             Torture torture = new Torture(lab, duration, seed, Path.of(arguments[2]));
             List<String> found = torture.run();
             found.stream().limit(PRINTED_MAX).forEach(finding -> System.out.println("FOUND: " + finding));

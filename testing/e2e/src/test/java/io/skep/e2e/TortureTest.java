@@ -14,7 +14,7 @@ class TortureTest {
     void historyIsLinearizableUnderFaults() {
         long seed = System.nanoTime() / 1000 % 1_000_000_000;
         Path folder = Path.of(System.getProperty("skep.home"), "target/torture/" + seed);
-        try (Lab lab = new Lab("tortu", "10.98.0")) {
+        try (Lab lab = new Lab("tortu")) {
             assertThat(new Torture(lab, Duration.ofSeconds(60), seed, folder).run())
                     .as("findings of seed %d", seed)
                     .isEmpty();

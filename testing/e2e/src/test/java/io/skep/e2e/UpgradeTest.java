@@ -25,7 +25,7 @@ class UpgradeTest {
         "access", "grant", "anna", "operator", "--stack", "shop", "--allow", "ulimit:rtprio"
     };
 
-    private final Lab lab = new Lab("upgr", "10.93.20");
+    private final Lab lab = new Lab("upgr");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final Set<LabHost> upgraded = ConcurrentHashMap.newKeySet();
 

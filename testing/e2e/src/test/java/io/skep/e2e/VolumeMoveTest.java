@@ -37,7 +37,7 @@ class VolumeMoveTest {
     private static final String LISTING =
             "cd /files && find . | sort | xargs stat -c '%n %a %u:%g %y %h' && sha256sum random sparse && du -k sparse";
 
-    private final Lab lab = new Lab("move", "10.93.72");
+    private final Lab lab = new Lab("move");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost leader = lab.add(1);
     private final LabHost client = lab.add(2);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class VolumePluginsTest {
-    private final Lab lab = new Lab("vplug", "10.62.2");
+    private final Lab lab = new Lab("vplug");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost host = lab.add(1);
     private final Path remote = host.directory().resolve("remote");

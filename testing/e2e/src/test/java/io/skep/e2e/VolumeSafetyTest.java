@@ -29,7 +29,7 @@ class VolumeSafetyTest {
 
     private static final Duration IMAGE_TIMEOUT = Duration.ofMinutes(10);
 
-    private final Lab lab = new Lab("safe", "10.93.79");
+    private final Lab lab = new Lab("safe");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost first = lab.add(2, "--disk", "256m");

@@ -39,7 +39,7 @@ class WindowsHostTest {
     @Test
     void securesDockerRollsBackARejectedConfigurationAndResets() throws IOException {
         assumeTrue(Files.exists(PWSH), "PowerShell is missing; bin/test installs it if micromamba is on the PATH");
-        try (DebianLab lab = new DebianLab("win", "10.62.92");
+        try (DebianLab lab = new DebianLab("win");
                 SshClient ssh = new SshClient(lab.laptop().resolve(".ssh/config"), false)) {
             DebianHost host = lab.addWithDocker(1).getFirst();
             disguise(host);
@@ -53,7 +53,7 @@ class WindowsHostTest {
             assertDescribes(before, host);
 
             DaemonFiles secured = secured(lab, host, before);
-            FirewallRule rule = new FirewallRule("10.62.92.0/24", 7946, "udp");
+            FirewallRule rule = new FirewallRule(lab.net() + ".0/24", 7946, "udp");
             driver.openFirewall(before, "Ethernet 2", List.of(rule));
             driver.configure(before, secured, true);
             DaemonFiles broken = new DaemonFiles(Map.of("log-level", "loud"), Map.of("log-level", "info"), "", "", "");
@@ -77,7 +77,7 @@ class WindowsHostTest {
                                             .getBytes(StandardCharsets.US_ASCII))));
             assertThat(host.shell("cat /windows/state/command").expect()).isEqualTo(COMMAND);
             assertThat(host.shell("cat /windows/state/firewall").expect())
-                    .contains("Allow Inbound udp 7946 from 10.62.92.0/24");
+                    .contains("Allow Inbound udp 7946 from " + lab.net() + ".0/24");
 
             driver.reset(after, new DaemonFiles(Map.of(), Map.of(), "", "", ""), false);
             assertThat(host.shell("cat /windows/state/command").expect()).isEqualTo(COMMAND + " -H npipe://");

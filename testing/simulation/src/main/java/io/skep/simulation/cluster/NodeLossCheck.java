@@ -5,6 +5,8 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -27,6 +29,12 @@ final class NodeLossCheck {
 
     /** How long after that a node which lost its manager would be taken for lost as well. */
     private static final long OTHERS_NANOS = 15 * SECOND;
+
+    /** How long a new leader waits for a node that no manager reports. */
+    private static final long FIRST_GRACE_NANOS = 30 * SECOND;
+
+    /** Within that, with time to reconnect, but more than a leader allows a node that it has heard of. */
+    private static final long LATE_NANOS = 18 * SECOND;
 
     private static final String RULE = "failure detection";
 
@@ -59,6 +67,42 @@ final class NodeLossCheck {
         }
     }
 
+    /**
+     * Restarts all managers at the moment when one worker dies and another one's daemon stops for a while. No manager
+     * has seen either session end. The new leader must mark the first worker down, and no other node.
+     */
+    void checkAcrossLeaders() {
+        List<SimulatedNode> workers = new ArrayList<>(ready());
+        workers.removeIf(machine -> machine.manager() != null);
+        if (workers.size() < 2) {
+            return;
+        }
+        Collections.shuffle(workers, random);
+        SimulatedNode dead = workers.get(0);
+        SimulatedNode late = workers.get(1);
+        long version = state().version();
+        world.trace().log("fault", dead.name(), () -> "powered off, and " + late + " is killed for a while");
+        dead.crash(true);
+        List<SimulatedNode> others = ready();
+        late.crash(false);
+        world.restartManagers();
+        pass(LATE_NANOS);
+        if (isReady(dead, state())) {
+            var _ = world.verdict().violation(RULE, dead + " has no session, but still gets new tasks");
+        }
+        late.restart();
+        pass(FIRST_GRACE_NANOS + NOTICED_NANOS - LATE_NANOS);
+        requireDown(dead);
+        for (ClusterState state : world.invariants().statesFrom(version)) {
+            for (SimulatedNode machine : others) {
+                if (hasState(machine, state, NodeStatus.State.DOWN)) {
+                    var _ = world.verdict().violation(RULE, "a new leader marked " + machine + " down");
+                }
+            }
+        }
+        requireReady(others, state().version(), "the managers restarted");
+    }
+
     private @Nullable SimulatedNode anyOf(List<SimulatedNode> machines) {
         return machines.isEmpty() ? null : machines.get(random.nextInt(machines.size()));
     }
@@ -70,8 +114,12 @@ final class NodeLossCheck {
     }
 
     private static boolean isReady(SimulatedNode machine, ClusterState state) {
+        return hasState(machine, state, NodeStatus.State.READY);
+    }
+
+    private static boolean hasState(SimulatedNode machine, ClusterState state, NodeStatus.State wanted) {
         Node node = machine.nodeId == null ? null : state.nodes().get(machine.nodeId);
-        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
+        return node != null && node.getStatus().getState() == wanted;
     }
 
     private void interrupt(SimulatedNode machine) {
@@ -99,10 +147,16 @@ final class NodeLossCheck {
         machine.crash(power);
         List<SimulatedNode> others = ready();
         pass(leads ? NOTICED_NANOS + ELECTION_NANOS : NOTICED_NANOS);
+        requireDown(machine);
+        pass(OTHERS_NANOS);
+        requireReady(others, version, machine + " died");
+    }
+
+    private void requireDown(SimulatedNode machine) {
         if (world.verdict().first() != null) {
             return;
         }
-        if (node(machine).getStatus().getState() != NodeStatus.State.DOWN) {
+        if (!hasState(machine, state(), NodeStatus.State.DOWN)) {
             var _ = world.verdict().violation(RULE, machine + " is dead but not marked down");
         }
         for (Task task : state().tasksOfNode(Objects.requireNonNull(machine.nodeId))) {
@@ -112,8 +166,6 @@ final class NodeLossCheck {
                 var _ = world.verdict().violation(RULE, machine + " is dead but still has task " + task.getId());
             }
         }
-        pass(OTHERS_NANOS);
-        requireReady(others, version, machine + " died");
     }
 
     /** Wants that the cluster took none of these machines for lost, not even for a moment. */
@@ -133,10 +185,6 @@ final class NodeLossCheck {
 
     private ClusterState state() {
         return world.invariants().state();
-    }
-
-    private Node node(SimulatedNode machine) {
-        return Objects.requireNonNull(state().nodes().get(Objects.requireNonNull(machine.nodeId)));
     }
 
     private void pass(long nanos) {

@@ -1,7 +1,6 @@
 package io.skep.simulation.cluster;
 
 import io.skep.simulation.workload.SimulatedImages;
-import io.skep.wire.Command;
 import io.skep.wire.ServiceSpec;
 
 /**
@@ -9,8 +8,6 @@ import io.skep.wire.ServiceSpec;
  * scheduler retry anyway and hides a reason that was not updated.
  */
 final class PendingReasonProbe {
-    private static final long SETTLE_NANOS = 3_000_000_000L;
-
     private final SimulatedCluster world;
     private final SimulatedClients clients;
 
@@ -27,8 +24,8 @@ final class PendingReasonProbe {
                 .orElseThrow();
         ServiceSpec.Builder unplaceable = service("unplaceable", wholeNode);
         unplaceable.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==none");
-        create(unplaceable);
-        create(service("reserving", 64 << 20));
+        clients.createAndSettle(unplaceable);
+        clients.createAndSettle(service("reserving", 64 << 20));
     }
 
     private static ServiceSpec.Builder service(String name, long memoryBytes) {
@@ -38,16 +35,5 @@ final class PendingReasonProbe {
         spec.getTaskBuilder().getContainerBuilder().setImage(SimulatedImages.GOOD + ":0");
         spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder().setMemoryBytes(memoryBytes);
         return spec;
-    }
-
-    private void create(ServiceSpec.Builder spec) {
-        Command.Builder command = Command.newBuilder()
-                .setRequestId("create-" + spec.getAnnotations().getName());
-        command.getCreateServiceBuilder().setSpec(spec);
-        SimulatedNode.ManagerProcess leader = world.leader();
-        if (leader != null) {
-            clients.authorizeAndExecute(leader, command.build(), "CREATE_SERVICE");
-        }
-        world.runUntil(world.time().nanos() + SETTLE_NANOS);
     }
 }

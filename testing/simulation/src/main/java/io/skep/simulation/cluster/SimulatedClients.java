@@ -66,6 +66,7 @@ import org.jspecify.annotations.Nullable;
  * managers, and check each response against the committed history.
  */
 final class SimulatedClients {
+    private static final long SETTLE_NANOS = 3_000_000_000L;
     private static final int SERVICES_MAX = 8;
     private static final int NETWORKS_MAX = 6;
     private static final int DATA_MAX = 4;
@@ -249,6 +250,22 @@ final class SimulatedClients {
     }
 
     /** Asks a manager to run a command, and checks what it answers. */
+    void createAndSettle(ServiceSpec.Builder spec) {
+        Command.Builder command = Command.newBuilder()
+                .setRequestId("create-" + spec.getAnnotations().getName());
+        command.getCreateServiceBuilder().setSpec(spec);
+        executeAndSettle(command.build());
+    }
+
+    /** Sends a command to the leader of a converged cluster, and lets its effects happen. */
+    void executeAndSettle(Command command) {
+        SimulatedNode.ManagerProcess leader = world.leader();
+        if (leader != null) {
+            authorizeAndExecute(leader, command, command.getKindCase().name());
+        }
+        world.runUntil(world.time().nanos() + SETTLE_NANOS);
+    }
+
     void execute(SimulatedNode.ManagerProcess manager, Command command, String what) {
         execute(manager, command, what, () -> {});
     }

@@ -412,11 +412,8 @@ public final class SimulatedCluster {
                 }
                 if (time.nanos() - restFrom >= STABLE_NANOS) {
                     checkIdle();
-                    if (mix.farewell && verdict.first() == null) {
-                        new NodeLossCheck(this).check();
-                    } else if (Math.floorMod(plan().seed(), 8) == 6 && verdict.first() == null) {
-                        new PendingReasonProbe(this, operators).run();
-                        checkLeaderIdle();
+                    if (verdict.first() == null) {
+                        probe();
                     }
                     if (plan.hasVolumes() && mix.taskManagers && verdict.first() == null) {
                         StateRestoreCheck.run(this, random("restore"));
@@ -436,6 +433,32 @@ public final class SimulatedCluster {
         if (verdict.first() == null) {
             var _ = verdict.violation("convergence", "after " + CONVERGENCE_NANOS / 1_000_000_000L + " s: " + missing);
         }
+    }
+
+    /** Ends some runs with a scenario whose outcome can be judged only in a converged cluster. */
+    private void probe() {
+        if (mix.farewell) {
+            new NodeLossCheck(this).check();
+            return;
+        }
+        switch (Math.floorMod(plan.seed(), 8)) {
+            case 1, 2 -> new NodeLossCheck(this).checkAcrossLeaders();
+            case 4, 5 -> new PortProbe(this, operators).run();
+            case 6 -> {
+                new PendingReasonProbe(this, operators).run();
+                checkLeaderIdle();
+            }
+            default -> {}
+        }
+    }
+
+    /** Kills all managers and starts them again, so that the next leader has only the stored state. */
+    void restartManagers() {
+        trace.log("fault", "", () -> "all managers restart");
+        List<SimulatedNode> managers =
+                nodes.stream().filter(each -> each.manager() != null).toList();
+        managers.forEach(each -> each.crash(false));
+        managers.forEach(SimulatedNode::restart);
     }
 
     private void checkIdle() {

@@ -99,6 +99,7 @@ public final class Invariants {
     private final ScheduleRules schedules;
     private final StartOrderRules startOrder;
     private final VolumeRules volumes;
+    private final VolumeRecordRules volumeRecords;
     private final LongUnaryOperator termOfEntry;
     private int commits;
 
@@ -109,6 +110,7 @@ public final class Invariants {
             LongUnaryOperator termOfEntry,
             SimulatedVolumes copies) {
         this.volumes = new VolumeRules(verdict, copies);
+        this.volumeRecords = new VolumeRecordRules(verdict);
         this.termOfEntry = termOfEntry;
         this.requests = new RequestRules(verdict);
         this.updates = new UpdateRules(verdict);
@@ -218,6 +220,7 @@ public final class Invariants {
         checkEvents(commit);
         allocations.check(change);
         clocks.check(change);
+        volumeRecords.check(change);
         keys.check(change);
         failingNodes.check(change);
         spread.check(

@@ -102,6 +102,36 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "return idle.build();",
                     "return idle.clearNodeId().setData(VolumeRecord.Data.NEW).build();"),
             new PlantedBug(
+                    "a dynamic port may be one that is published already",
+                    "unique allocation",
+                    "control/PortAllocator",
+                    "&& owners.putIfAbsent(key, serviceId) == null",
+                    "&& owners.compute(key, (_, _) -> serviceId) != null"),
+            new PlantedBug(
+                    "a new leader gives nodes too little time to reconnect",
+                    "failure detection",
+                    "control/NodeLiveness",
+                    "FIRST_GRACE_PERIODS = 6;",
+                    "FIRST_GRACE_PERIODS = 3;"),
+            new PlantedBug(
+                    "a backup or restore waits for a node that is down",
+                    "volume records",
+                    "control/VolumeJobs",
+                    "node.getStatus().getState() == NodeStatus.State.DOWN",
+                    "false"),
+            new PlantedBug(
+                    "a restore does not wait for its tasks to stop",
+                    "volume records",
+                    "control/VolumeJobSupervisor",
+                    "&& haveStopped(state, volume)",
+                    "&& (job.getRestore() || haveStopped(state, volume))"),
+            new PlantedBug(
+                    "the copy on a former owner that is down is forgotten",
+                    "volume records",
+                    "control/VolumeRecords",
+                    "state.nodes().get(volume.getNodeId()) != null",
+                    "state.nodes().get(volume.getNodeId()) instanceof Node node && node.getStatus().getStateValue() != 1"),
+            new PlantedBug(
                     "an old version is removed although a rollback needs it",
                     "rotation",
                     "control/OldVersionReaper",

@@ -64,7 +64,6 @@ import io.skep.registry.RemoteRegistry;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
-import java.time.InstantSource;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -190,7 +189,7 @@ public final class Routes {
                 .addTo(router);
         new NodeEndpoints(clusterProvider).addTo(router);
         new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
-        new JobEndpoints(clusterProvider, InstantSource.system()).addTo(router);
+        new JobEndpoints(clusterProvider).addTo(router);
         new StackCheckEndpoints(clusterProvider).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);

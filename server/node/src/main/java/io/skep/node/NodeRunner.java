@@ -14,6 +14,7 @@ import io.skep.certs.swarm.NodeCredentialStore.Stored;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeConditions;
+import io.skep.common.SteadyClock;
 import io.skep.common.files.FileTreeSource;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
@@ -114,7 +115,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.folder = new SwarmDirectory(settings.dataRoot());
         this.rules = new AccessRulesFile(settings.dataRoot().resolve("access"));
         this.fileTrees = new ManagerFileTrees(
-                new FileTreeStore(folder.fileTrees(), settings.clock()),
+                new FileTreeStore(folder.fileTrees(), new SteadyClock(settings.clock())),
                 new FileTreePeers(() -> status().nodeId(), this::cluster));
         this.dockerRelay = settings.dockerDataRoot()
                 .map(root -> new DockerRegistryRelay(root, settings))

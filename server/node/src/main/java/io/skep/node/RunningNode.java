@@ -22,6 +22,7 @@ import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
+import io.skep.common.SteadyClock;
 import io.skep.common.Subnet;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
@@ -306,7 +307,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     private void replicateFileTrees() throws InterruptedException {
-        FileTreeReplicator replicator = new FileTreeReplicator(self.fileTrees(), settings.clock());
+        FileTreeReplicator replicator = new FileTreeReplicator(self.fileTrees(), new SteadyClock(settings.clock()));
         while (!stop.await(CHECK_PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
             Manager now = manager;
             try {

@@ -34,7 +34,7 @@ public final class RegistryReplicator {
     private final RegistryPeers peers;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable ObjectTable<RegistryImage> done;
-    private volatile Instant retryAt = Instant.EPOCH;
+    private volatile long retryNanos = System.nanoTime();
 
     public RegistryReplicator(Supplier<RegistryStore> storage, RegistryPeers peers) {
         this.storage = storage;
@@ -47,7 +47,7 @@ public final class RegistryReplicator {
             return;
         }
         ObjectTable<RegistryImage> images = cluster.localState().registryImages();
-        if (images != done && Instant.now().isAfter(retryAt) && busy.compareAndSet(false, true)) {
+        if (images != done && System.nanoTime() - retryNanos >= 0 && busy.compareAndSet(false, true)) {
             Thread.ofVirtual().name("registry-keeper").start(() -> {
                 Duration pause = done == null ? Duration.ZERO : RETRY;
                 try {
@@ -60,7 +60,7 @@ public final class RegistryReplicator {
                 } catch (RuntimeException e) {
                     LOG.warn("registry: replication to this manager failed, retrying", e);
                 } finally {
-                    retryAt = Instant.now().plus(pause);
+                    retryNanos = System.nanoTime() + pause.toNanos();
                     busy.set(false);
                 }
             });

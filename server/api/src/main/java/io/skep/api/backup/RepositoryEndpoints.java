@@ -87,6 +87,10 @@ public final class RepositoryEndpoints {
         });
     }
 
+    private Instant now() {
+        return new ClusterProvider(node).cluster().now();
+    }
+
     private BackupCluster cluster() {
         return new ManagerBackupCluster(node, new ClusterProvider(node).cluster(), engine);
     }
@@ -121,13 +125,13 @@ public final class RepositoryEndpoints {
         return status(cluster.localState(), created, warnings);
     }
 
-    private static Reply status(ClusterState state) {
+    private Reply status(ClusterState state) {
         return status(state, false, List.of());
     }
 
-    private static Reply status(ClusterState state, boolean created, List<String> setupWarnings) {
+    private Reply status(ClusterState state, boolean created, List<String> setupWarnings) {
         ClusterBackups backups = Lookups.requireCluster(state).getBackups();
-        BackupStatus status = new BackupStatus(state, Instant.now());
+        BackupStatus status = new BackupStatus(state, now());
         List<MountStatus> mounts = MountCoverage.of(state);
         return Reply.json(JsonOut.object(out -> {
             if (backups.hasSettings()) {
@@ -190,7 +194,7 @@ public final class RepositoryEndpoints {
         BackupCluster cluster = cluster();
         ClusterState state = cluster.read();
         var _ = BackupRunner.settings(state);
-        List<BackupStatus.Step> steps = new BackupStatus(state, Instant.now())
+        List<BackupStatus.Step> steps = new BackupStatus(state, now())
                 .steps().stream()
                         .filter(step -> !step.kind().equals(BackupStatus.CHECK))
                         .toList();

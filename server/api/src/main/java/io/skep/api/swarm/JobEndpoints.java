@@ -21,7 +21,6 @@ import io.skep.wire.JobRun;
 import io.skep.wire.RunJob;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -31,11 +30,9 @@ import java.util.stream.Collectors;
 /** {@code /skep/jobs}: lists jobs with their runs, and starts runs. A Skep extension. */
 public final class JobEndpoints {
     private final ClusterProvider clusterProvider;
-    private final InstantSource clock;
 
-    public JobEndpoints(ClusterProvider clusterProvider, InstantSource clock) {
+    public JobEndpoints(ClusterProvider clusterProvider) {
         this.clusterProvider = clusterProvider;
-        this.clock = clock;
     }
 
     public void addTo(Router router) {
@@ -87,7 +84,9 @@ public final class JobEndpoints {
                     new HandledTimes(schedule.cron(), job.getSchedule().getHandledList());
             out.flag("Suspended", JobSchedule.isSuspended(job));
             if (!JobSchedule.isSuspended(job)) {
-                out.time("NextRunAt", Times.of(handled.next(clock.instant())));
+                out.time(
+                        "NextRunAt",
+                        Times.of(handled.next(clusterProvider.cluster().now())));
             }
             out.flag("Queued", job.getSchedule().hasQueued());
         }

@@ -18,7 +18,6 @@ import io.skep.store.Kind;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -34,7 +33,6 @@ public final class WhyEndpoints {
     private final ClusterProvider clusterProvider;
     private final UnaryOperator<ClusterState> authorizedView;
     private final BiFunction<ClusterState, Hint, Hint> callerHints;
-    private final InstantSource clock = InstantSource.system();
 
     /**
      * Makes the endpoint.
@@ -62,7 +60,8 @@ public final class WhyEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         ClusterState visible = authorizedView.apply(state);
         Object found = find(visible, type, call.path("name"));
-        Explainer explainer = new Explainer(state, visible, clock.instant());
+        Explainer explainer =
+                new Explainer(state, visible, clusterProvider.cluster().now());
         return json(
                 switch (found) {
                     case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));

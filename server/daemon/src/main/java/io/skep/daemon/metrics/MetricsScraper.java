@@ -36,7 +36,6 @@ final class MetricsScraper {
     }
 
     private void write(Exposition out) {
-        Instant now = Instant.now();
         Engine engine = sources.engine();
         Collection<Container> containers =
                 engine != null && engine.description().ready()
@@ -49,10 +48,10 @@ final class MetricsScraper {
         new NodeMetrics(out, sources).write(containers, cluster != null);
         activity.write(out, cluster != null);
         if (cluster != null) {
-            new ClusterMetrics(out, sources, cluster, now).write(tasks);
+            new ClusterMetrics(out, sources, cluster, cluster.now()).write(tasks);
         }
         if (sources.exposesNames()) {
-            new ContainerMetrics(out, containers).write(now);
+            new ContainerMetrics(out, containers).write(Instant.now());
         }
     }
 }

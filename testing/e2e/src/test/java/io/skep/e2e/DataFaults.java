@@ -157,12 +157,18 @@ final class DataFaults {
         LabHost target = pick(hosts.stream()
                 .filter(host -> !host.equals(owner) && !cluster.managers().equals(List.of(host)))
                 .toList());
-        operate(Stream.concat(
+        String[] move = Stream.concat(
                         Stream.of("volume", "move", LedgerCluster.VOLUME, "--to", target.name()), Stream.of(flags))
-                .toArray(String[]::new));
+                .toArray(String[]::new);
+        // A restore leaves copies that block later moves. Following the hint must lose no row.
+        if (operate(move).contains("skep volume rm")) {
+            var _ = operate("volume", "rm", LedgerCluster.VOLUME, "--node", target.name());
+            var _ = operate(move);
+        }
     }
 
-    private void operate(String... command) {
+    /** Runs a command on any manager, and returns its error or "done". */
+    private String operate(String... command) {
         String outcome;
         try {
             Shell.Result result = pick(cluster.managers()).skep(command);
@@ -171,6 +177,7 @@ final class DataFaults {
             outcome = "interrupted after " + Shell.COMMAND_TIMEOUT.toSeconds() + " s";
         }
         log.accept("  skep " + String.join(" ", command) + ": " + outcome);
+        return outcome;
     }
 
     private static void signalContainerd(LabHost host, String signal) {

@@ -73,6 +73,8 @@ final class LedgerCluster {
                         "--password-file=" + password(),
                         "--every=0")
                 .expect();
+        // A state backup lacks the shipped files, so a restore loads them from the repository.
+        first.skep("backup", "run").expect();
     }
 
     Lab lab() {

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 /** Interrupts the adoption of swarms with three managers at each step, under traffic. Run by bin/cluster-faults. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
 final class AdoptionFaultsTest {
     /** Makes the copy of a volume end half done, with the death of the process that runs it. */
     private static final String CRASH_IN_COPY = """

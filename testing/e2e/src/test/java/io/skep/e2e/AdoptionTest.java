@@ -10,7 +10,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 /** Adopts an autolocked Docker swarm with one manager under traffic, and undoes that. Run by bin/cluster-faults. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
 final class AdoptionTest {
     private static final String KEY = "--unlock-key-file key ";
     private static final String DOCKER_FILES =

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 /** The life of one cluster under {@code skep cluster}, on hosts with real sshd and systemd. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ClusterApplyTest {

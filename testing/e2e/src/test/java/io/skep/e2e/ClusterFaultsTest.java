@@ -24,7 +24,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The scenarios of {@code skep cluster} that are too long for every test run. {@code bin/cluster-faults} runs them. */
 @Tag("privileged")
-@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
 final class ClusterFaultsTest {
     private static final String RELEASE = "dc20863";
 

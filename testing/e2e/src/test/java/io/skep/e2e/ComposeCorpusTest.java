@@ -39,7 +39,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * pulled nor built.
  */
 @Tag("privileged")
-@EnabledIfSystemProperty(named = "skep.compose.corpus", matches = ".+")
+@EnabledIfSystemProperty(
+        named = "skep.compose.corpus",
+        matches = ".+",
+        disabledReason = "needs a collection of Compose files; see bin/compose-corpus")
 class ComposeCorpusTest {
     private static final DeployOptions OPTIONS =
             new DeployOptions(false, DeployOptions.Resolve.NEVER, RegistryLogins.NONE);

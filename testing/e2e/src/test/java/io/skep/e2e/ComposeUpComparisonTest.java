@@ -29,7 +29,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * {@code bin/compose-corpus}.
  */
 @Tag("privileged")
-@EnabledIfSystemProperty(named = "skep.compose.apps", matches = ".+")
+@EnabledIfSystemProperty(
+        named = "skep.compose.apps",
+        matches = ".+",
+        disabledReason = "needs the Compose projects of real applications; see bin/compose-corpus")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ComposeUpComparisonTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(20);

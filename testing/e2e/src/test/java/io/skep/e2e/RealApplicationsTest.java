@@ -189,7 +189,7 @@ class RealApplicationsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "skep.apps", matches = "all")
+    @EnabledIfSystemProperty(named = "skep.apps", matches = "all", disabledReason = "bin/test --long apps runs it")
     void wordPressWithMariaDb() throws IOException {
         Project blog = new Project("blog", "wordpress", "mariadb");
         String url = "http://" + manager.address() + ":8081/";
@@ -220,7 +220,7 @@ class RealApplicationsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "skep.apps", matches = "all")
+    @EnabledIfSystemProperty(named = "skep.apps", matches = "all", disabledReason = "bin/test --long apps runs it")
     void postgresRedisAMigrationAndAWorker() throws IOException {
         Project notes = new Project("notes", "postgres", "redis", "python");
         String url = "http://" + manager.address() + ":8082/";

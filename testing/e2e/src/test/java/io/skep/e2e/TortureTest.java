@@ -7,12 +7,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Runs {@link Torture} for one minute with a new seed. Use {@code bin/torture} for longer runs. */
+/** Runs {@link Torture} for one minute with a fixed seed. {@code bin/torture} runs longer, with a fresh one. */
 @Isolated("it asks for answers in time, whatever it breaks")
 class TortureTest {
     @Test
     void historyIsLinearizableUnderFaults() {
-        long seed = System.nanoTime() / 1000 % 1_000_000_000;
+        long seed = 1;
         Path folder = Path.of(System.getProperty("skep.home"), "target/torture/" + seed);
         try (Lab lab = new Lab("tortu")) {
             assertThat(new Torture(lab, Duration.ofSeconds(60), seed, folder).run())

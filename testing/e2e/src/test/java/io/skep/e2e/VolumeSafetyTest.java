@@ -133,7 +133,7 @@ class VolumeSafetyTest {
 
     @Test
     @Order(2)
-    @EnabledIfSystemProperty(named = "skep.apps", matches = "all")
+    @EnabledIfSystemProperty(named = "skep.apps", matches = "all", disabledReason = "bin/test --long apps runs it")
     void realServersNeverShareADirectory() {
         createServer("postgres", "postgres", "/var/lib/postgresql/data");
         createServer("redis", "redis", "/data");

@@ -1,7 +1,6 @@
 package io.skep.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import io.skep.simulation.cluster.SimulatedCluster;
 import io.skep.simulation.cluster.SimulatedCluster.Result;
@@ -12,40 +11,21 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the regression plans, then fresh seeds for a limited time. The property {@code skep.simulation.seconds} sets the
- * duration, and {@code skep.simulation.start} the first seed.
- *
- * <p>By default the first seed is derived from the simulated sources: every change is tested with new seeds, and the
- * same sources always get the same seeds, so results are reproducible.
- */
+/** Runs the regression plans and a fixed range of seeds. {@code bin/test --long} runs fresh seeds. */
 class SimulationTest {
-    private static final String SECONDS_DEFAULT = "15";
-    private static final long SEEDS_PER_CHANGE = 1_000_000;
-
-    /** The modules that run in the simulation. */
-    private static final List<String> MODULES = List.of(
-            "base/wire",
-            "base/certs",
-            "cluster/raft",
-            "cluster/store",
-            "cluster/control",
-            "cluster/manager",
-            "cluster/agent",
-            "runtime/gossip",
-            "testing/simulation");
+    /** Several of each kind of run; the kind follows from the seed modulo 8. */
+    private static final int SEEDS = 48;
 
     static Stream<Path> plans() throws IOException, URISyntaxException {
         Path folder = Path.of(Objects.requireNonNull(SimulationTest.class.getResource("/plans"))
@@ -87,37 +67,16 @@ class SimulationTest {
         assertThat(Plan.parse(plan.text())).isEqualTo(plan);
     }
 
-    @Test
-    void freshSeedsPass() throws IOException {
-        Duration time =
-                Duration.ofSeconds(Long.parseLong(System.getProperty("skep.simulation.seconds", SECONDS_DEFAULT)));
-        long end = System.nanoTime() + time.toNanos();
-        long start = Long.getLong("skep.simulation.start", startOfTheseSources());
-        System.out.println("seeds from " + start + " on");
-        int runs = 0;
-        for (long seed = start; System.nanoTime() - end < 0; seed++) {
-            Result result = SimulatedCluster.run(Plan.of(seed), null);
-            if (result.violation() != null) {
-                fail(
-                        "seed %1$d: %2$s%nreplay: bin/simulate --seed %1$d --trace%nshrink: bin/simulate --seed %1$d --shrink"
-                                .formatted(seed, result.describe()));
-            }
-            runs++;
-        }
-        System.out.println(runs + " seeds passed");
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, SEEDS);
     }
 
-    private static long startOfTheseSources() throws IOException {
-        CRC32C sum = new CRC32C();
-        for (String module : MODULES) {
-            try (Stream<Path> files = Files.walk(Path.of("../..", module, "src", "main"))) {
-                for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
-                    sum.update(file.toString().getBytes(StandardCharsets.UTF_8));
-                    sum.update(Files.readAllBytes(file));
-                }
-            }
-        }
-        return sum.getValue() * SEEDS_PER_CHANGE;
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void seedPasses(long seed) {
+        assertThat(SimulatedCluster.run(Plan.of(seed), null).describe())
+                .as("replay with: bin/simulate --seed %d --trace", seed)
+                .isEqualTo("all invariants hold");
     }
 
     /** Nothing of a run may come from the machine: the order of a hash, a clock, a thread. */

@@ -77,7 +77,10 @@ class ComposeComparisonTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "skep.compose.corpus", matches = ".+")
+    @EnabledIfSystemProperty(
+            named = "skep.compose.corpus",
+            matches = ".+",
+            disabledReason = "needs a collection of Compose files; see bin/compose-corpus")
     void corpus() throws Exception {
         int valid = 0;
         int different = 0;

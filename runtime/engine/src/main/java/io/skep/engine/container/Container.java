@@ -45,6 +45,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,13 @@ public final class Container implements CommitSource {
     private final AttachedClients clients;
     private final PendingCleanups pendingCleanups = new PendingCleanups();
     private final ReentrantLock lock = new ReentrantLock();
+
+    /**
+     * Shared by starting exec processes, and exclusive for a pause; taken before {@link #lock}. A runtime that is
+     * frozen in the middle of an exec blocks the shim, which then cannot unpause the container either.
+     */
+    private final ReentrantReadWriteLock freezeLock = new ReentrantReadWriteLock();
+
     private volatile ContainerRecord record;
     private volatile @Nullable ContainerRun run;
     private @Nullable HealthMonitor health;
@@ -742,6 +750,7 @@ public final class Container implements CommitSource {
     }
 
     public void pause() {
+        freezeLock.writeLock().lock();
         lock.lock();
         try {
             requireRunning();
@@ -756,6 +765,7 @@ public final class Container implements CommitSource {
             updateState(state -> state.setStatus(ContainerStatus.PAUSED));
         } finally {
             lock.unlock();
+            freezeLock.writeLock().unlock();
         }
         emitEvent("pause", Map.of());
     }
@@ -1031,6 +1041,17 @@ public final class Container implements CommitSource {
     }
 
     // ---- exec
+
+    /** Runs the start of an exec process if the container's state allows it. A pause waits for it. */
+    void startExec(Runnable start) {
+        freezeLock.readLock().lock();
+        try {
+            requireExecAllowed();
+            start.run();
+        } finally {
+            freezeLock.readLock().unlock();
+        }
+    }
 
     /** Throws if the container's state does not allow an exec process. */
     void requireExecAllowed() {

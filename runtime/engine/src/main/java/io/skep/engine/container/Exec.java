@@ -121,18 +121,7 @@ public final class Exec {
      * @throws EngineException CONFLICT when it was started already or its container does not run
      */
     public void start(int height, int width) {
-        container.requireExecAllowed();
-        lock.lock();
-        try {
-            if (started) {
-                throw EngineException.conflict(
-                        "Error: Exec command " + id + (exit.isDone() ? " has already run" : " is already running"));
-            }
-            started = true;
-            launch();
-        } finally {
-            lock.unlock();
-        }
+        container.startExec(this::launchOnce);
         container.emitEvent("exec_start: " + command(), Map.of("execID", id));
         int rows = height > 0 ? height : size(0);
         int columns = width > 0 ? width : size(1);
@@ -148,6 +137,20 @@ public final class Exec {
 
     private int size(int index) {
         return config.getConsoleSizeCount() == 2 ? config.getConsoleSize(index) : 0;
+    }
+
+    private void launchOnce() {
+        lock.lock();
+        try {
+            if (started) {
+                throw EngineException.conflict(
+                        "Error: Exec command " + id + (exit.isDone() ? " has already run" : " is already running"));
+            }
+            started = true;
+            launch();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void launch() {

@@ -20,7 +20,9 @@ import java.nio.file.WatchService;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -281,6 +283,31 @@ final class ExecsTest {
                 .isInstanceOfSatisfying(
                         EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CONFLICT))
                 .hasMessage("container " + container.id() + " is not running");
+    }
+
+    @Test
+    void pauseNeverFreezesAStartingProcess() throws Exception {
+        for (int round = 0; round < 20; round++) {
+            Exec exec = engine.instance.execs.create(container, command("true").build());
+            FutureTask<Boolean> start = new FutureTask<>(() -> {
+                try {
+                    exec.start(0, 0);
+                    return true;
+                } catch (EngineException e) {
+                    assertThat(e).hasMessageContaining("is paused, unpause the container before exec");
+                    return false;
+                }
+            });
+            Thread.startVirtualThread(start);
+            // Each round pauses in another phase of the start.
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2L * round));
+            container.pause();
+            boolean started = start.get(30, TimeUnit.SECONDS);
+            container.unpause();
+            if (started) {
+                assertThat(exec.exit().get(60, TimeUnit.SECONDS)).isZero();
+            }
+        }
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.store.ClusterState;
 import io.skep.wire.JobRun;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -118,7 +119,7 @@ public record ServiceHealth(
                 slot.newest = task;
             }
             TaskState reached = task.getStatus().getState();
-            slot.running |= reached == TaskState.RUNNING && !TaskStates.isStopped(state, task);
+            slot.running |= isServing(state, task);
             slot.completed |= job && reached == TaskState.COMPLETE;
             if (TaskExplainer.failed(task)
                     && task.getSpecVersion().equals(service.getSpecVersion())
@@ -127,6 +128,18 @@ public record ServiceHealth(
             }
         }
         return slots.values();
+    }
+
+    /**
+     * A node that returns from a power loss is ready before it has reported its dead tasks. The managers have given
+     * those up if the node was down, and otherwise the node lists them as unconfirmed.
+     */
+    private static boolean isServing(ClusterState state, Task task) {
+        Node node = state.nodes().get(task.getNodeId());
+        return TaskStates.isServing(task)
+                && !TaskStates.isStopped(state, task)
+                && node != null
+                && !node.getDescription().getUnconfirmedTasksList().contains(task.getId());
     }
 
     /** Prefers a desired task: a slot with only failed ones may be left over from a scale-down. */

@@ -9,8 +9,10 @@ import io.skep.control.TestCluster;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -19,6 +21,7 @@ import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.ScheduleStatus;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
 import java.time.Instant;
@@ -141,6 +144,32 @@ class ClusterStatusTest {
         cluster.setNodeState("ash", NodeStatus.State.DOWN);
         cluster.advance(Duration.ofSeconds(10));
         assertThat(onlyFinding().category()).isEqualTo(Category.NODE);
+    }
+
+    @Test
+    void taskOfAReturningNodeDoesNotCountAsRunningAgain() {
+        create(1, spec -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==ash"));
+        cluster.setNodeState("ash", NodeStatus.State.DOWN);
+        cluster.advanceWithoutAgents(Duration.ofSeconds(10));
+        cluster.setNodeState("ash", NodeStatus.State.READY);
+
+        assertThat(cluster.tasksOf("web-id")).anyMatch(task -> task.getStatus().getState() == TaskState.RUNNING);
+        assertThat(onlyFinding().message()).isEqualTo("0/1 tasks running");
+    }
+
+    @Test
+    void taskWithoutAContainerAfterAQuickRebootDoesNotCount() {
+        create(1, _ -> {});
+        Task task = cluster.running("web-id").getFirst();
+        Node.Builder rebooted = node(task.getNodeId()).toBuilder();
+        rebooted.getDescriptionBuilder().addUnconfirmedTasks(task.getId());
+        Transaction change = new Transaction(cluster.state(), cluster.world.now());
+        change.put(Kind.NODE, rebooted.build());
+        ClusterState state = change.commit();
+
+        assertThat(new ClusterStatus(state, state, members, cluster.world.now()).findings())
+                .extracting(StatusFinding::message)
+                .containsExactly("0/1 tasks running");
     }
 
     @Test

@@ -66,7 +66,10 @@ final class DataFaults {
             case EMPTY_STATE_FILE -> stateFile(host, "");
             case DAMAGED_STATE_FILE -> stateFile(host, "damaged");
             case POWER_LOSS -> new Fault(() -> cluster.lab().losePower(List.of(host)), () -> {});
-            case VOLUME_MOVE -> new Fault(() -> move("--detach"), () -> {});
+            case VOLUME_MOVE -> {
+                LabHost target = moveTarget();
+                yield new Fault(() -> move(target, "--detach"), () -> {});
+            }
             case VOLUME_RESTORE -> volumeRestore();
             case STATE_RESTORE -> stateRestore();
         };
@@ -130,7 +133,7 @@ final class DataFaults {
         String file = cluster.lab().state() + "/state-" + random.nextInt(Integer.MAX_VALUE) + ".age";
         String passphrase = "--passphrase-file=" + cluster.password();
         manager.skep("backup", "create", file, passphrase).expect();
-        move();
+        move(moveTarget());
         return new Fault(() -> manager.docker("swarm", "leave", "--force"), () -> {
             startDaemons();
             Await.until(
@@ -151,12 +154,16 @@ final class DataFaults {
         });
     }
 
-    private void move(String... flags) {
+    /** Needs a healthy cluster. */
+    private LabHost moveTarget() {
         List<LabHost> hosts = cluster.lab().hosts();
         LabHost owner = cluster.databaseHost().orElse(hosts.getFirst());
-        LabHost target = pick(hosts.stream()
+        return pick(hosts.stream()
                 .filter(host -> !host.equals(owner) && !cluster.managers().equals(List.of(host)))
                 .toList());
+    }
+
+    private void move(LabHost target, String... flags) {
         String[] move = Stream.concat(
                         Stream.of("volume", "move", LedgerCluster.VOLUME, "--to", target.name()), Stream.of(flags))
                 .toArray(String[]::new);

@@ -19,6 +19,7 @@ final class FaultInjector {
     private static final long UNTIL_DOWN_NANOS = 7 * SECOND;
 
     private final SimulatedCluster world;
+    private long clocksSteadyNanos;
 
     FaultInjector(SimulatedCluster world) {
         this.world = world;
@@ -222,6 +223,12 @@ final class FaultInjector {
         }
         // Also after the other faults have ended: the only manager would believe its clock after some minutes.
         world.time().afterNanos(nanos, () -> machine.host.wallOffsetNanos -= error);
+        clocksSteadyNanos = Math.max(clocksSteadyNanos, world.time().nanos() + nanos);
+    }
+
+    /** Returns the time at which the last wrong clock is corrected. */
+    long clocksSteadyNanos() {
+        return clocksSteadyNanos;
     }
 
     private void probeRuntime(SimulatedNode machine) {

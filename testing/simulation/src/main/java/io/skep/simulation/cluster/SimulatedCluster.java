@@ -442,7 +442,11 @@ public final class SimulatedCluster {
             return;
         }
         switch (Math.floorMod(plan.seed(), 8)) {
-            case 1, 2 -> new NodeLossCheck(this).checkAcrossLeaders();
+            case 1, 2 -> {
+                // A jump of the cluster's time restarts the grace periods, as a stall of the leader does.
+                runUntil(Math.max(time.nanos(), faults.clocksSteadyNanos()));
+                new NodeLossCheck(this).checkAcrossLeaders();
+            }
             case 4, 5 -> new PortProbe(this, operators).run();
             case 6 -> {
                 new PendingReasonProbe(this, operators).run();

@@ -134,7 +134,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
         long sentNanos = environment.ticker().nanoTime();
         ListenableFuture<ReadClockResponse> call;
         try {
-            call = ManagerClocksGrpc.newFutureStub(environment.peers().to(member.nodeId(), member.address()))
+            call = ManagerClocksGrpc.newFutureStub(environment.peers().existingOrTo(member.nodeId(), member.address()))
                     .withDeadline(Deadline.after(CALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS, environment.ticker()))
                     .readClock(ReadClockRequest.getDefaultInstance());
         } catch (IllegalStateException e) {

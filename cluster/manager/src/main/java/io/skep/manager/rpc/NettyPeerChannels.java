@@ -94,6 +94,18 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
         return current.channel();
     }
 
+    @Override
+    public ManagedChannel existingOrTo(String nodeId, String address) {
+        Peer known;
+        synchronized (this) {
+            known = peers.get(nodeId);
+        }
+        if (known == null || known.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            return to(nodeId, address);
+        }
+        return to(nodeId, known.address());
+    }
+
     private static boolean isUsable(ManagedChannel channel) {
         ConnectivityState state = channel.getState(false);
         return state == ConnectivityState.READY || state == ConnectivityState.IDLE;

@@ -13,4 +13,12 @@ public interface PeerChannels {
      * @param address host:port
      */
     Channel to(String nodeId, String address);
+
+    /**
+     * Like {@link #to}, but keeps a channel to another address unless it has failed. For background calls: after an
+     * address change, Raft reaches a manager at an address that the membership does not have yet.
+     */
+    default Channel existingOrTo(String nodeId, String address) {
+        return to(nodeId, address);
+    }
 }

@@ -2,6 +2,7 @@ package io.skep.manager.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.netty.bootstrap.ServerBootstrap;
@@ -17,6 +18,7 @@ import io.skep.manager.TestCluster;
 import io.skep.wire.NodeRole;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Instant;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +51,31 @@ class NettyPeerChannelsTest {
 
             assertThat(first.isShutdown()).isTrue();
             assertThat(handshakes.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+        }
+    }
+
+    @Test
+    void backgroundCallReplacesOnlyAFailedChannel() throws Exception {
+        EventLoopGroup loops = NetworkTransport.best().eventLoops(1, "test");
+        try (NettyPeerChannels peers = new NettyPeerChannels(identity("self"), loops, Runnable::run, ticker);
+                Socket notListening = new Socket()) {
+            notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            String former = "127.0.0.1:" + notListening.getLocalPort();
+            String current = "127.0.0.1:" + startSilentPeer(loops);
+            ManagedChannel raft = peers.to("peer", current);
+            assertThat(peers.existingOrTo("peer", former)).isSameAs(raft);
+
+            ManagedChannel failed = peers.to("peer", former);
+            Semaphore changes = new Semaphore(0);
+            for (var state = failed.getState(true);
+                    state != ConnectivityState.TRANSIENT_FAILURE;
+                    state = failed.getState(true)) {
+                failed.notifyWhenStateChanged(state, changes::release);
+                assertThat(changes.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+            }
+            assertThat(peers.existingOrTo("peer", current)).isNotSameAs(failed);
         } finally {
             loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }

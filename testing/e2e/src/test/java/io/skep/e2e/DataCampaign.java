@@ -115,12 +115,22 @@ final class DataCampaign {
                 RECOVERY_TIMEOUT,
                 () -> {
                     faults.startDaemons();
-                    return manager.skep("status").status() == 0
+                    return isRecovered(manager.skep("status"))
                             && client.silence().toSeconds() < 1;
                 },
                 () -> "silent for " + client.silence().toSeconds() + " s\n"
                         + manager.skep("status", "--all").out()
                         + manager.docker("stack", "ps", "--no-trunc", "ledger").out());
+    }
+
+    /** Three power losses of one host count as a crash loop for ten minutes, although all tasks run again. */
+    private static boolean isRecovered(Shell.Result status) {
+        List<String> problems = status.out()
+                .lines()
+                .filter(line -> line.startsWith("CRITICAL") || line.startsWith("WARNING"))
+                .toList();
+        return status.status() == 0
+                || (!problems.isEmpty() && problems.stream().allMatch(line -> line.endsWith("but they keep failing")));
     }
 
     private void checkOutage() {

@@ -64,14 +64,24 @@ public final class StackPlanner {
             specs.put(service.text("Spec", "Name"), service.at("Spec"));
         }
         try {
-            return new DeployedStack(specs, api.get("/skep/features").number("Level") >= DeployedStack.LEVEL);
+            boolean upgraded = api.get("/skep/features").number("Level") >= DeployedStack.LEVEL;
+            return new DeployedStack(specs, upgraded, specs.isEmpty() ? Set.of() : pinnedByPolicy(api));
         } catch (StackApi.RejectedException e) {
             // Earlier releases lack the endpoint, and deny unknown ones to operators.
             if (e.status != 501 && e.status != 403) {
                 throw e;
             }
-            return new DeployedStack(specs, false);
+            return new DeployedStack(specs, false, Set.of());
         }
+    }
+
+    private static Set<String> pinnedByPolicy(StackApi api) throws IOException {
+        JsonView policy = api.get("/skep/volume-policy");
+        return policy.text("Policy").equals("pinned")
+                ? policy.list("Volumes").stream()
+                        .map(volume -> volume.text("Name"))
+                        .collect(Collectors.toSet())
+                : Set.of();
     }
 
     /** Plans as if each build gave the image that is deployed now. */

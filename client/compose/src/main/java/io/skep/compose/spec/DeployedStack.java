@@ -5,6 +5,7 @@ import io.skep.common.MountLabels;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -13,10 +14,11 @@ import java.util.stream.Stream;
  *
  * @param specs the specs of the stack's services, by name
  * @param upgraded whether all managers have the feature {@link #LEVEL}
+ * @param pinnedVolumes the volumes that are pinned under the volume policy {@code pinned}; empty under {@code docker}
  */
-public record DeployedStack(Map<String, JsonView> specs, boolean upgraded) {
+public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes) {
     /** A new stack in a cluster of this release. */
-    public static final DeployedStack NONE = new DeployedStack(Map.of(), true);
+    public static final DeployedStack NONE = new DeployedStack(Map.of(), true, Set.of());
 
     public static final int LEVEL = 5;
 
@@ -46,6 +48,14 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded) {
         Map<String, Object> spec = new LinkedHashMap<>(service.spec());
         spec.put("Labels", labels);
         return new StackModel.Service(service.name(), service.origin(), spec, service.build());
+    }
+
+    /** Whether a service is deployed without the label that keeps volumes, and the policy has pinned all of these. */
+    boolean keepsWithoutLabel(String service, List<JsonView> volumeMounts) {
+        JsonView deployed = specs.get(service);
+        return deployed != null
+                && !deployed.texts("Labels").containsKey(MountLabels.VOLUMES)
+                && volumeMounts.stream().allMatch(mount -> pinnedVolumes.contains(mount.text("Source")));
     }
 
     List<JsonView> mounts(String service) {

@@ -22,6 +22,7 @@ final class MountLabeler {
 
     private final List<StackModel.Service> services;
     private final Set<String> creatablePaths;
+    private final DeployedStack deployed;
 
     /** By service name: the volumes, host paths and network namespaces that tie it to the others that have them. */
     private final Map<String, Set<String>> ties = new HashMap<>();
@@ -29,7 +30,8 @@ final class MountLabeler {
     private final Set<String> commonVolumes = new HashSet<>();
 
     /** Prepares the labels. Only the bind sources in {@code creatablePaths} may be created. */
-    MountLabeler(List<StackModel.Service> services, Set<String> creatablePaths) {
+    MountLabeler(List<StackModel.Service> services, Set<String> creatablePaths, DeployedStack deployed) {
+        this.deployed = deployed;
         this.services = services;
         this.creatablePaths = creatablePaths;
         Set<String> seen = new HashSet<>();
@@ -112,7 +114,7 @@ final class MountLabeler {
                         && mount.text("VolumeOptions", "Labels", ShippedFiles.TREE)
                                 .isEmpty())
                 .toList();
-        if (!volumes.isEmpty()) {
+        if (!volumes.isEmpty() && !deployed.keepsWithoutLabel(service.name(), volumes)) {
             labels.put(MountLabels.VOLUMES, MountLabels.KEEP);
             putList(
                     labels,

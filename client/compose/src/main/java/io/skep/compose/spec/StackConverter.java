@@ -56,7 +56,9 @@ public final class StackConverter {
                 project.root().get("services"),
                 networks.networks(),
                 data.objects(),
-                deployed.upgraded() ? new MountLabeler(services, mounts.creatablePaths()).labelled() : services,
+                deployed.upgraded()
+                        ? new MountLabeler(services, mounts.creatablePaths(), deployed).labelled()
+                        : services,
                 project.inactiveServices().stream().map(scope::serviceName).collect(Collectors.toSet()),
                 mounts.shipments());
         diagnostics.requireNoErrors();

@@ -102,7 +102,7 @@ class ShippedMountsTest {
 
     @Test
     void olderManagersGetTheSpecsOfTheirRelease() throws IOException {
-        DeployedStack old = new DeployedStack(Map.of(), false);
+        DeployedStack old = new DeployedStack(Map.of(), false, Set.of());
         StackModel stack = convert("a: {container_name: x, volumes: [./conf/app.ini:/i, /v, /srv:/srv]}", SHIP, old);
 
         assertThat(spec(stack, "app_a").texts("Labels")).containsOnlyKeys(StackModel.NAMESPACE);
@@ -111,8 +111,23 @@ class ShippedMountsTest {
                 .hasMessageContaining("upgrade Skep");
     }
 
+    @Test
+    void serviceOfAnOlderReleaseGetsNoLabelForVolumesThatArePinnedAlready() throws IOException {
+        String named = "a: {volumes: [data:/d]}}\nvolumes: {data: {}";
+        Map<String, JsonView> old = specs(convert(named, SHIP, new DeployedStack(Map.of(), false, Set.of())));
+        DeployedStack pinned = new DeployedStack(old, true, Set.of("app_data"));
+
+        assertThat(spec(convert(named, SHIP, pinned), "app_a").texts("Labels")).containsOnlyKeys(StackModel.NAMESPACE);
+        for (StackModel labelled : List.of(
+                convert(named, SHIP, new DeployedStack(old, true, Set.of())),
+                convert(named.replace("data:/d", "data:/d, /anonymous"), SHIP, pinned))) {
+            assertThat(spec(labelled, "app_a").texts("Labels")).containsEntry("io.skep.volumes", "keep");
+        }
+    }
+
     private DeployedStack deployed(String services, RelativeBinds binds) throws IOException {
-        return new DeployedStack(specs(convert(services, new BindOptions(binds, Set.of()), DeployedStack.NONE)), true);
+        return new DeployedStack(
+                specs(convert(services, new BindOptions(binds, Set.of()), DeployedStack.NONE)), true, Set.of());
     }
 
     private StackModel convert(String services, BindOptions binds, DeployedStack deployed) throws IOException {

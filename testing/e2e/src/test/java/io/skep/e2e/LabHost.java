@@ -188,7 +188,13 @@ final class LabHost {
 
     /** Runs the docker CLI against the engine of this host. */
     Shell.Result docker(String... arguments) {
-        return docker(Shell.COMMAND_TIMEOUT, arguments);
+        Shell.Result result = docker(Shell.COMMAND_TIMEOUT, arguments);
+        // As in Docker, a node's own report between the CLI's read and write is a version conflict for the client.
+        if (arguments[0].equals("node") && result.err().contains("update out of sequence")) {
+            System.err.println(name() + ": version conflict, repeating: docker " + String.join(" ", arguments));
+            return docker(Shell.COMMAND_TIMEOUT, arguments);
+        }
+        return result;
     }
 
     Shell.Result docker(Duration timeout, String... arguments) {

@@ -12,11 +12,11 @@ public final class Openssl {
     private Openssl() {}
 
     /** Runs openssl in a folder and gives what it printed; fails when openssl does. */
-    public static String run(Path folder, String... arguments) throws IOException, InterruptedException {
+    public static String run(Path directory, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("openssl"));
         command.addAll(Arrays.asList(arguments));
         Process process = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
         process.getOutputStream().close();

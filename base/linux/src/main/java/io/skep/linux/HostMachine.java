@@ -46,8 +46,8 @@ public final class HostMachine {
         return entries(Path.of("/proc/self/task"));
     }
 
-    private static long entries(Path folder) {
-        try (var entries = Files.list(folder)) {
+    private static long entries(Path directory) {
+        try (var entries = Files.list(directory)) {
             return entries.count();
         } catch (IOException e) {
             return 0;

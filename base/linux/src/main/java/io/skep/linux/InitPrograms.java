@@ -15,8 +15,8 @@ public final class InitPrograms {
     /** Returns the path of the preferred init that is installed, or empty. */
     public static String find() {
         for (String name : INITS) {
-            for (String folder : DIRECTORIES) {
-                Path program = Path.of(folder, name);
+            for (String directory : DIRECTORIES) {
+                Path program = Path.of(directory, name);
                 if (Files.isExecutable(program)) {
                     return program.toString();
                 }

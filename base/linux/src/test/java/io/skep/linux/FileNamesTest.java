@@ -27,19 +27,19 @@ final class FileNamesTest {
     }
 
     @Test
-    void fileNamesPreserveEveryByte(@TempDir Path folder) throws IOException {
+    void fileNamesPreserveEveryByte(@TempDir Path directory) throws IOException {
         for (int each = 1; each < 256; each++) {
             if (each == '/') {
                 continue;
             }
             String name = FileNames.decode(new byte[] {'a', (byte) each, 'b'});
-            Path file = folder.resolve(FileNames.path(name));
+            Path file = directory.resolve(FileNames.path(name));
             Files.createFile(file);
-            try (var files = Files.list(folder)) {
+            try (var files = Files.list(directory)) {
                 List<Path> all = files.toList();
                 assertThat(all).hasSize(1);
                 assertThat(FileNames.decode(all.getFirst().getFileName())).isEqualTo(name);
-                assertThat(FileNames.decode(all.getFirst())).isEqualTo(folder + "/" + name);
+                assertThat(FileNames.decode(all.getFirst())).isEqualTo(directory + "/" + name);
             }
             Files.delete(file);
         }

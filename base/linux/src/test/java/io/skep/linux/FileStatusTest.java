@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileStatusTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Compares with what Java reads. */
     private static void assertSame(FileStatus status, Path path) throws Exception {
@@ -36,11 +36,11 @@ class FileStatusTest {
 
     @Test
     void matchesJdkForFilesLinksDirectoriesAndDevices() throws Exception {
-        Path file = Files.writeString(folder.resolve("green"), "text");
+        Path file = Files.writeString(directory.resolve("green"), "text");
         Files.setLastModifiedTime(file, FileTime.from(Instant.parse("1969-12-31T23:59:58.123456789Z")));
-        Path link = Files.createSymbolicLink(folder.resolve("link"), Path.of("/nowhere"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), Path.of("/nowhere"));
 
-        for (Path path : new Path[] {file, link, folder, Path.of("/dev/null"), Path.of("/proc/self/stat")}) {
+        for (Path path : new Path[] {file, link, directory, Path.of("/dev/null"), Path.of("/proc/self/stat")}) {
             assertSame(FileStatus.of(path.toString(), false), path);
         }
         assertThat(FileStatus.of("/proc/self/exe", true).inode())
@@ -49,16 +49,16 @@ class FileStatusTest {
 
     @Test
     void findsDirectoryEntryOrReturnsNull() throws Exception {
-        Path file = Files.writeString(folder.resolve("file"), "text");
-        int open = LinuxFiles.open(folder, LinuxFiles.O_PATH);
+        Path file = Files.writeString(directory.resolve("file"), "text");
+        int open = LinuxFiles.open(directory, LinuxFiles.O_PATH);
         try {
             assertSame(Objects.requireNonNull(FileStatus.find(open, "file")), file);
-            assertSame(Objects.requireNonNull(FileStatus.find(open, "")), folder);
+            assertSame(Objects.requireNonNull(FileStatus.find(open, "")), directory);
             assertThat(FileStatus.find(open, "none")).isNull();
         } finally {
             LinuxFiles.close(open);
         }
-        assertThatThrownBy(() -> FileStatus.of(folder.resolve("none").toString(), true))
+        assertThatThrownBy(() -> FileStatus.of(directory.resolve("none").toString(), true))
                 .hasMessageContaining("no such file or directory");
     }
 }

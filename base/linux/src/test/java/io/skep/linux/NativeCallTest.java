@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NativeCallTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void passesAllSixArguments() {
@@ -34,17 +34,17 @@ class NativeCallTest {
 
     @Test
     void negativeResultThrowsWithErrnoText() {
-        assertThatThrownBy(() -> LinuxFiles.open(folder.resolve("none"), LinuxFiles.O_RDONLY))
+        assertThatThrownBy(() -> LinuxFiles.open(directory.resolve("none"), LinuxFiles.O_RDONLY))
                 .isInstanceOfSatisfying(
                         LinuxException.class, e -> assertThat(e.errno()).isEqualTo(LinuxException.ENOENT))
-                .hasMessage("open " + folder.resolve("none") + ": no such file or directory");
+                .hasMessage("open " + directory.resolve("none") + ": no such file or directory");
     }
 
     @Test
     void resolvesPathUnderGivenRoot() throws Exception {
-        Files.writeString(folder.resolve("file"), "text");
-        Files.createSymbolicLink(folder.resolve("link"), Path.of("/../file"));
-        int root = LinuxFiles.open(folder, LinuxFiles.O_DIRECTORY);
+        Files.writeString(directory.resolve("file"), "text");
+        Files.createSymbolicLink(directory.resolve("link"), Path.of("/../file"));
+        int root = LinuxFiles.open(directory, LinuxFiles.O_DIRECTORY);
         int file = LinuxFiles.openUnder(root, "link", LinuxFiles.O_RDONLY);
         try (NativeCall call = new NativeCall()) {
             MemorySegment into = call.allocate(16);

@@ -64,7 +64,7 @@ final class CertsCommand implements Runnable {
                 paramLabel = "DIR",
                 defaultValue = "skep-certs",
                 description = "Directory of the CA and its certificates (default: ./skep-certs)")
-        private Path folder = Path.of("skep-certs");
+        private Path directory = Path.of("skep-certs");
 
         @Option(
                 names = "--passphrase-file",
@@ -74,7 +74,7 @@ final class CertsCommand implements Runnable {
         private @Nullable Path passphraseFile;
 
         CertificateDirectory open(CommandContext terminal) throws CredentialException {
-            return CertificateDirectory.open(folder, keyFile -> {
+            return CertificateDirectory.open(directory, keyFile -> {
                 char[] given = configuredPassphrase(terminal);
                 return given != null ? given : terminal.secrets().prompt("Passphrase for " + keyFile);
             });
@@ -142,7 +142,7 @@ final class CertsCommand implements Runnable {
                 defaultValue = "/etc/skep/certs",
                 description = "Certificate directory on the target host, used in the generated daemon.json"
                         + " (default: ${DEFAULT-VALUE})")
-        private String installFolder = "";
+        private String installDirectory = "";
 
         @Option(names = "--replace", description = "Overwrite existing certificates")
         private boolean replace;
@@ -151,7 +151,7 @@ final class CertsCommand implements Runnable {
             if (port < 1 || port > 65_535) {
                 throw new CredentialException("invalid --port " + port + ": expected 1 to 65535");
             }
-            return new CertificateOptions(rsa, validity(days), port, installFolder, replace);
+            return new CertificateOptions(rsa, validity(days), port, installDirectory, replace);
         }
 
         static Duration validity(int days) throws CredentialException {
@@ -194,12 +194,12 @@ final class CertsCommand implements Runnable {
                 passphrase = askTwice();
             }
             CertificateDirectory.create(
-                    place.folder,
+                    place.directory,
                     rsa,
                     IssueOptions.validity(days),
                     passphrase,
                     terminal.clock().instant());
-            terminal.out().println("Created the CA in " + place.folder + ":");
+            terminal.out().println("Created the CA in " + place.directory + ":");
             terminal.out().println("  ca.pem      CA certificate (public)");
             terminal.out()
                     .println("  ca-key.pem  CA key: keep it secret, it grants full control of every host; "
@@ -256,7 +256,7 @@ final class CertsCommand implements Runnable {
             }
             Path made = place.open(terminal)
                     .addServer(name, parsed, making.options(), terminal.clock().instant());
-            terminal.out().println("Created " + made + ": copy it to " + name + " as " + making.installFolder);
+            terminal.out().println("Created " + made + ": copy it to " + name + " as " + making.installDirectory);
             return CommandLine.ExitCode.OK;
         }
     }
@@ -351,7 +351,7 @@ final class CertsCommand implements Runnable {
             for (Path machine : made) {
                 terminal.out()
                         .println("Created " + machine + ": copy it to " + machine.getFileName() + " as "
-                                + making.installFolder + ", except for the client directory, which is for you");
+                                + making.installDirectory + ", except for the client directory, which is for you");
             }
             int unchanged = machines.size() - made.size();
             if (unchanged > 0) {

@@ -29,7 +29,7 @@ class CertsCommandTest {
     private final Deque<String> answers = new ArrayDeque<>();
     private Instant now = Instant.parse("2026-03-01T12:00:00Z");
 
-    private Path folder() {
+    private Path directory() {
         return temporary.resolve("certs");
     }
 
@@ -37,7 +37,7 @@ class CertsCommandTest {
     private int certs(String... words) {
         List<String> arguments = new ArrayList<>(List.of("certs"));
         arguments.addAll(List.of(words));
-        arguments.addAll(List.of("--dir", folder().toString()));
+        arguments.addAll(List.of("--dir", directory().toString()));
         return skep(arguments.toArray(String[]::new));
     }
 
@@ -76,8 +76,8 @@ class CertsCommandTest {
         assertThat(out.toString()).isEqualTo("2 of 2 hosts already had certificates" + System.lineSeparator());
         assertThat(certs("client", "alice")).isZero();
         assertThat(out.toString())
-                .contains("source " + folder().resolve("clients/alice/env.sh"))
-                .contains("docker context import pi-2 " + folder().resolve("clients/alice/pi-2.dockercontext"));
+                .contains("source " + directory().resolve("clients/alice/env.sh"))
+                .contains("docker context import pi-2 " + directory().resolve("clients/alice/pi-2.dockercontext"));
 
         assertThat(certs("show")).isZero();
         assertThat(out.toString().lines().map(line -> line.replaceAll(" +", " ")))
@@ -104,7 +104,7 @@ class CertsCommandTest {
         now = Instant.parse("2026-04-05T12:00:00Z");
         assertThat(certs("renew")).isZero();
         assertThat(out.toString())
-                .isEqualTo("Renewed " + folder().resolve("machines/nas/server-cert.pem")
+                .isEqualTo("Renewed " + directory().resolve("machines/nas/server-cert.pem")
                         + " until 2028-04-04: copy it to nas" + System.lineSeparator());
         assertThat(certs("renew", "alice", "ca", "--days", "7")).isZero();
         assertThat(out.toString()).contains("until 2026-04-12: copy the new ca.pem to every host and client");
@@ -122,9 +122,9 @@ class CertsCommandTest {
         answers.addAll(List.of("secret", "secret"));
         assertThat(certs("init", "--passphrase")).isZero();
         assertThat(out.toString()).contains("encrypted with your passphrase");
-        assertThat(folder().resolve("ca-key.pem")).content().startsWith("-----BEGIN ENCRYPTED PRIVATE KEY-----");
+        assertThat(directory().resolve("ca-key.pem")).content().startsWith("-----BEGIN ENCRYPTED PRIVATE KEY-----");
 
-        assertFails(certs("client", "alice", "--host", "10.0.0.1"), "nobody answers: Passphrase for " + folder());
+        assertFails(certs("client", "alice", "--host", "10.0.0.1"), "nobody answers: Passphrase for " + directory());
         answers.add("secret");
         assertThat(certs("client", "alice", "--host", "10.0.0.1")).isZero();
         Path file = Files.writeString(temporary.resolve("passphrase"), "\uFEFFsecret\r\n");
@@ -151,7 +151,7 @@ class CertsCommandTest {
         answers.addAll(List.of("secret", "secrte"));
 
         assertFails(certs("init", "--passphrase"), "the passphrases do not match");
-        assertThat(folder()).doesNotExist();
+        assertThat(directory()).doesNotExist();
     }
 
     @Test

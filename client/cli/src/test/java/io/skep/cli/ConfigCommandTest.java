@@ -16,11 +16,11 @@ class ConfigCommandTest {
     private final StringWriter err = new StringWriter();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void explainPrintsValuesAndSources() throws Exception {
-        Path file = Files.writeString(folder.resolve("daemon.json"), "{\"hosts\": [\"fd://\"], \"debug\": true}");
+        Path file = Files.writeString(directory.resolve("daemon.json"), "{\"hosts\": [\"fd://\"], \"debug\": true}");
         assertThat(skep("config", "explain", "--config-file", file.toString(), "-H", "fd://", "--label=a=b"))
                 .isZero();
         assertThat(out.toString())
@@ -33,7 +33,7 @@ class ConfigCommandTest {
 
     @Test
     void errorsAreOneLine() throws Exception {
-        Path file = Files.writeString(folder.resolve("daemon.json"), "{\"userns-remap\": \"default\"}");
+        Path file = Files.writeString(directory.resolve("daemon.json"), "{\"userns-remap\": \"default\"}");
         assertThat(skep("config", "explain", "--config-file=" + file)).isEqualTo(1);
         assertThat(err.toString())
                 .startsWith("skep: " + file + ":1:2: Skep does not support \"userns-remap\"")

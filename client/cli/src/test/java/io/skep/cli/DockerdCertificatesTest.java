@@ -44,13 +44,13 @@ class DockerdCertificatesTest {
         certsIn(certificates(), words);
     }
 
-    private static void certsIn(Path folder, String... words) {
+    private static void certsIn(Path directory, String... words) {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         CommandContext terminal =
                 new CommandContext(out, out, Map.of(), InstantSource.system(), question -> new char[0]);
         List<String> arguments = new ArrayList<>(List.of("certs"));
         arguments.addAll(List.of(words));
-        arguments.addAll(List.of("--dir", folder.toString()));
+        arguments.addAll(List.of("--dir", directory.toString()));
         assertThat(Main.run(terminal, arguments.toArray(String[]::new))).isZero();
     }
 
@@ -120,9 +120,9 @@ class DockerdCertificatesTest {
     }
 
     /** Runs a line of bash with a docker configuration of its own. */
-    private String bash(Path folder, String script) throws Exception {
+    private String bash(Path directory, String script) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("bash", "-euc", script)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true);
         builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_"));
         builder.environment().put("DOCKER_CONFIG", temporary.resolve("config").toString());

@@ -18,7 +18,7 @@ class WhyCommandTest {
     private final StringWriter err = new StringWriter();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void printsResponseAsText() throws Exception {
@@ -63,7 +63,7 @@ class WhyCommandTest {
 
     @Test
     void reportsUnreachableDaemonWithDockerMessage() {
-        Path nobody = folder.resolve("no.sock");
+        Path nobody = directory.resolve("no.sock");
         CommandContext terminal = new CommandContext(
                 new PrintWriter(out), new PrintWriter(err), Map.of(), InstantSource.system(), _ -> new char[0]);
 

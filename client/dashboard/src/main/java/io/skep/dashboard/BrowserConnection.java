@@ -181,11 +181,11 @@ final class BrowserConnection implements Runnable {
                 send(text(status, text));
                 return false;
             }
-            case BrowserAuthenticator.Session(String folder, String cookie) -> {
+            case BrowserAuthenticator.Session(String directory, String cookie) -> {
                 // No redirect: where the first address was opened by another site, the cookie would not come with it.
                 FullHttpResponse page = text(
                         200,
-                        "<!doctype html><meta http-equiv=\"refresh\" content=\"0;url=" + folder
+                        "<!doctype html><meta http-equiv=\"refresh\" content=\"0;url=" + directory
                                 + "\"><title>Skep</title>");
                 page.headers()
                         .set(HttpHeaderNames.CONTENT_TYPE, "text/html; charset=utf-8")

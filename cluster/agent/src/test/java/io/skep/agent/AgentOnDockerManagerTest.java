@@ -59,7 +59,7 @@ class AgentOnDockerManagerTest {
     private final Events events = new Events();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @BeforeAll
     static void startManager() throws Exception {
@@ -136,8 +136,8 @@ class AgentOnDockerManagerTest {
         LiveCredentials credentials = join();
         String id = credentials.current().identity().nodeId();
         FakeExecutor pretence = new FakeExecutor();
-        Path folderOfTasks = folder.resolve("tasks");
-        try (FileTaskStore store = new FileTaskStore(folderOfTasks);
+        Path directoryOfTasks = directory.resolve("tasks");
+        try (FileTaskStore store = new FileTaskStore(directoryOfTasks);
                 Agent agent = start(credentials, new TaskManager(pretence, store, CLOCK))) {
             events.next("registered");
             manager.docker("node", "update", "--availability", "active", id);
@@ -161,7 +161,7 @@ class AgentOnDockerManagerTest {
         assertThat(pretence.calls.stream().filter("start"::equals)).hasSize(3);
         assertThat(pretence.secrets).containsExactly("word");
         pretence.calls.clear();
-        try (FileTaskStore store = new FileTaskStore(folderOfTasks);
+        try (FileTaskStore store = new FileTaskStore(directoryOfTasks);
                 Agent agent = start(credentials, new TaskManager(pretence, store, CLOCK))) {
             events.next("registered");
             assertThat(pretence.calls).containsExactly("await", "await", "await");
@@ -175,7 +175,7 @@ class AgentOnDockerManagerTest {
             manager.docker("secret", "rm", "word");
             manager.docker("node", "rm", "--force", id);
         }
-        try (FileTaskStore store = new FileTaskStore(folderOfTasks)) {
+        try (FileTaskStore store = new FileTaskStore(directoryOfTasks)) {
             assertThat(store.load()).isEmpty();
         }
     }
@@ -221,7 +221,7 @@ class AgentOnDockerManagerTest {
                 events.message(each -> true);
             }
             assertThat(inspect(id, "{{.Status.State}}")).isEqualTo("ready");
-            assertThat(new NodeCredentialStore(folder).load(null))
+            assertThat(new NodeCredentialStore(directory).load(null))
                     .isInstanceOfSatisfying(
                             NodeCredentialStore.Stored.Ready.class,
                             stored -> assertThat(stored.credentials().root())
@@ -309,7 +309,7 @@ class AgentOnDockerManagerTest {
         NodeCredentials credentials = enrolment()
                 .enrol(manager.address(), manager.workerToken(), NodeSpec.Availability.DRAIN)
                 .credentials();
-        NodeCredentialStore store = new NodeCredentialStore(folder);
+        NodeCredentialStore store = new NodeCredentialStore(directory);
         store.save(credentials, null);
         return new LiveCredentials(store, credentials, null, CLOCK);
     }

@@ -19,14 +19,14 @@ final class DockerManager implements AutoCloseable {
         hosts("down");
         hosts("add", "1");
         socket = hosts("socket", "1");
-        String folder = hosts("folder", "1");
+        String directory = hosts("folder", "1");
         hosts(
                 "start",
                 "1",
                 "--",
                 "dockerd",
                 "--data-root",
-                folder + "/data",
+                directory + "/data",
                 "-H",
                 "unix://" + socket,
                 "--pidfile",

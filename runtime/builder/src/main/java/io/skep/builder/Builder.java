@@ -251,8 +251,8 @@ public final class Builder {
             case BuildStep.Scratch _, BuildStep.NamedContext _ -> new StepResult(Tree.EMPTY, "");
             case BuildStep.Base base -> withProgress(step, () -> new StepResult(bases.load(base.image()), ""), true);
             case BuildStep.Run run -> run(run, resultOf(run.parent()).tree());
-            case BuildStep.Mkdir folder ->
-                folder(folder, resultOf(folder.parent()).tree());
+            case BuildStep.Mkdir directory ->
+                directory(directory, resultOf(directory.parent()).tree());
             case BuildStep.Copy copy -> copy(copy, resultOf(copy.parent()).tree());
         };
     }
@@ -359,7 +359,7 @@ public final class Builder {
 
     // ---- WORKDIR
 
-    private StepResult folder(BuildStep.Mkdir step, Tree parent) throws InterruptedException {
+    private StepResult directory(BuildStep.Mkdir step, Tree parent) throws InterruptedException {
         return runCached(
                 step,
                 parent,
@@ -386,11 +386,12 @@ public final class Builder {
         Tree other = from == null ? Tree.EMPTY : resultOf(from).tree();
         try {
             if (from == null || from instanceof BuildStep.NamedContext) {
-                Path folder = step.sources().isEmpty() ? workspace.directory() : folder((BuildStep.NamedContext) from);
-                try (ConfinedRoot root = ConfinedRoot.of(folder)) {
-                    CopySources files = new CopySources(folder, root, step.excludes());
+                Path directory =
+                        step.sources().isEmpty() ? workspace.directory() : directory((BuildStep.NamedContext) from);
+                try (ConfinedRoot root = ConfinedRoot.of(directory)) {
+                    CopySources files = new CopySources(directory, root, step.excludes());
                     DigestCache.Loader reading = () -> ContentHasher.digest(files, files.find(step), false);
-                    Optional<String> version = context.version(folder);
+                    Optional<String> version = context.version(directory);
                     return copy(
                             step,
                             parent,
@@ -415,7 +416,7 @@ public final class Builder {
     }
 
     /** Returns the files that are no layer. */
-    private Path folder(BuildStep.@Nullable NamedContext from) throws IOException, InterruptedException {
+    private Path directory(BuildStep.@Nullable NamedContext from) throws IOException, InterruptedException {
         if (from == null) {
             return context.directory();
         }
@@ -427,16 +428,16 @@ public final class Builder {
             if (known != null) {
                 return known;
             }
-            Path[] folder = new Path[1];
+            Path[] directory = new Path[1];
             var _ = withProgress(
                     from,
                     () -> {
-                        folder[0] = remote.fetchContext(from.address(), "Dockerfile", false);
+                        directory[0] = remote.fetchContext(from.address(), "Dockerfile", false);
                         return new StepResult(Tree.EMPTY, "");
                     },
                     false);
-            fetched.put(from.address(), folder[0]);
-            return folder[0];
+            fetched.put(from.address(), directory[0]);
+            return directory[0];
         }
     }
 
@@ -493,11 +494,11 @@ public final class Builder {
         List<FetchedSource> parts = new ArrayList<>();
         for (BuildStep.RemoteSource each : step.remoteSources()) {
             boolean isGit = each.remote().isGit();
-            Path folder = isGit
+            Path directory = isGit
                     ? remote.fetchRepository(each.remote(), each.checksum(), each.keepsGit())
                     : remote.fetchFile(each.remote(), each.checksum());
-            try (ConfinedRoot root = ConfinedRoot.of(folder)) {
-                CopySources files = new CopySources(folder, root, step.excludes());
+            try (ConfinedRoot root = ConfinedRoot.of(directory)) {
+                CopySources files = new CopySources(directory, root, step.excludes());
                 parts.add(new FetchedSource(
                         files, files.find(List.of(isGit ? "/" : each.remote().fileName())), each.unpack()));
             }
@@ -533,7 +534,7 @@ public final class Builder {
             keyData.append("\0\0agent\0").append(agent.id()).append('\0').append(agent.target());
         }
         try (RunMounts mounts =
-                new RunMounts(step, workspace, context, each -> resultOf(each).tree(), this::folder)) {
+                new RunMounts(step, workspace, context, each -> resultOf(each).tree(), this::directory)) {
             keyData.append(mounts.prepare());
             return runCached(step, parent, keyData.toString(), () -> {
                 Map<String, String> secrets = mounts.mountForRun(!usesCache(step));

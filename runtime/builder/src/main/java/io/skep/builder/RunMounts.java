@@ -33,7 +33,7 @@ final class RunMounts implements Closeable {
     private final BuildWorkspace workspace;
     private final BuildSecrets logins;
     private final StepScheduler.StepFunction<Tree> trees;
-    private final ContextResolver folders;
+    private final ContextResolver directories;
     private final HostConfig.Builder host = HostConfig.newBuilder();
     private final Deque<Closeable> open = new ArrayDeque<>();
 
@@ -48,12 +48,12 @@ final class RunMounts implements Closeable {
             BuildWorkspace bench,
             BuildSecrets logins,
             StepScheduler.StepFunction<Tree> trees,
-            ContextResolver folders) {
+            ContextResolver directories) {
         this.step = step;
         this.workspace = bench;
         this.logins = logins;
         this.trees = trees;
-        this.folders = folders;
+        this.directories = directories;
     }
 
     HostConfig hostConfig() {
@@ -89,15 +89,15 @@ final class RunMounts implements Closeable {
     /** Returns their digest. */
     private String bindFiles(BuildStep.Mount mount) throws IOException, InterruptedException {
         BuildStep from = mount.from();
-        Path folder = from == null || from instanceof BuildStep.NamedContext
-                ? folders.of((BuildStep.NamedContext) from)
+        Path directory = from == null || from instanceof BuildStep.NamedContext
+                ? directories.of((BuildStep.NamedContext) from)
                 : track(workspace.open(trees.apply(from))).path();
-        CopySources files = new CopySources(folder, track(ConfinedRoot.of(folder)), List.of());
+        CopySources files = new CopySources(directory, track(ConfinedRoot.of(directory)), List.of());
         CopySources.Source source = files.source(ConfinedRoot.clean(mount.source()));
         Path seen = mount.readOnly()
-                ? folder
-                : track(workspace.mountScratchOverlay(folder)).path();
-        bind(seen.resolve(folder.relativize(source.path())), mount.target(), mount.readOnly());
+                ? directory
+                : track(workspace.mountScratchOverlay(directory)).path();
+        bind(seen.resolve(directory.relativize(source.path())), mount.target(), mount.readOnly());
         return Digests.format(ContentHasher.digest(files, List.of(source), true));
     }
 
@@ -110,10 +110,10 @@ final class RunMounts implements Closeable {
         String script = step.script();
         if (script != null) {
             Path place = Path.of(step.arguments().getLast());
-            Path folder = Files.createTempDirectory(workspace.directory(), "script");
-            Files.setAttribute(folder, "unix:mode", 0755);
-            Files.setAttribute(Files.writeString(folder.resolve(place.getFileName()), script), "unix:mode", 0755);
-            bind(folder, String.valueOf(place.getParent()), true);
+            Path directory = Files.createTempDirectory(workspace.directory(), "script");
+            Files.setAttribute(directory, "unix:mode", 0755);
+            Files.setAttribute(Files.writeString(directory.resolve(place.getFileName()), script), "unix:mode", 0755);
+            bind(directory, String.valueOf(place.getParent()), true);
         }
         bindCaches(isFresh);
         Map<String, String> variables = bindSecrets();
@@ -137,8 +137,8 @@ final class RunMounts implements Closeable {
             }
         }
         for (List<BuildStep.Mount> same : byName.values()) {
-            Path folder = track(cache(same.getFirst(), isFresh)).path();
-            same.forEach(mount -> bind(folder, mount.target(), mount.readOnly()));
+            Path directory = track(cache(same.getFirst(), isFresh)).path();
+            same.forEach(mount -> bind(directory, mount.target(), mount.readOnly()));
         }
     }
 

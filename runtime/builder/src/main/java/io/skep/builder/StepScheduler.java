@@ -126,7 +126,7 @@ final class StepScheduler<T> {
                 before.add(run.parent());
                 run.mounts().forEach(mount -> before.add(mount.from()));
             }
-            case BuildStep.Mkdir folder -> before.add(folder.parent());
+            case BuildStep.Mkdir directory -> before.add(directory.parent());
             case BuildStep.Copy copy -> {
                 before.add(copy.parent());
                 before.add(copy.from());

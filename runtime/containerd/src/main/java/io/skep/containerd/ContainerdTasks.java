@@ -70,11 +70,11 @@ public final class ContainerdTasks {
 
     /** The FIFOs of a process. The path of an absent stream is empty. */
     public record Streams(String stdin, String stdout, String stderr, boolean terminal) {
-        public static Streams of(Path folder, boolean stdin, boolean terminal) {
+        public static Streams of(Path directory, boolean stdin, boolean terminal) {
             return new Streams(
-                    stdin ? folder.resolve("stdin").toString() : "",
-                    folder.resolve("stdout").toString(),
-                    terminal ? "" : folder.resolve("stderr").toString(),
+                    stdin ? directory.resolve("stdin").toString() : "",
+                    directory.resolve("stdout").toString(),
+                    terminal ? "" : directory.resolve("stderr").toString(),
                     terminal);
         }
     }

@@ -445,16 +445,16 @@ public final class LayerStore {
      * databases before it deletes a file.
      */
     public void discard(String key) {
-        Optional<Path> folder =
+        Optional<Path> directory =
                 Containerd.ignoreNotFound(() -> mounts(key)).map(found -> upperDirectory(found.getFirst()));
-        if (folder.isEmpty()) {
+        if (directory.isEmpty()) {
             return;
         }
-        if (folder.get().toFile().getUsableSpace() < FREE_BYTES_MIN) {
+        if (directory.get().toFile().getUsableSpace() < FREE_BYTES_MIN) {
             try {
-                AtomicFiles.deleteTree(folder.get());
+                AtomicFiles.deleteTree(directory.get());
             } catch (IOException e) {
-                LOG.warn("failed to free disk space by deleting {}: {}", folder.get(), e.getMessage());
+                LOG.warn("failed to free disk space by deleting {}: {}", directory.get(), e.getMessage());
             }
         }
         remove(key);

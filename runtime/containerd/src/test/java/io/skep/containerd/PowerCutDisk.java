@@ -11,13 +11,13 @@ import java.nio.file.Path;
 public final class PowerCutDisk implements AutoCloseable {
     private static final long SIZE_BYTES = 128 << 20;
 
-    private final Path folder;
+    private final Path directory;
     private final Path mount;
     private int cuts;
 
     public PowerCutDisk() throws IOException {
-        folder = ContainerdFixture.createTempDirectory();
-        mount = Files.createDirectory(folder.resolve("mount"));
+        directory = ContainerdFixture.createTempDirectory();
+        mount = Files.createDirectory(directory.resolve("mount"));
         try (RandomAccessFile disk = new RandomAccessFile(disk(0).toFile(), "rw")) {
             disk.setLength(SIZE_BYTES);
         }
@@ -30,7 +30,7 @@ public final class PowerCutDisk implements AutoCloseable {
     }
 
     private Path disk(int number) {
-        return folder.resolve("disk" + number);
+        return directory.resolve("disk" + number);
     }
 
     private void mount() throws IOException {
@@ -61,6 +61,6 @@ public final class PowerCutDisk implements AutoCloseable {
     @Override
     public void close() throws IOException {
         run("umount", "-l", mount.toString());
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 }

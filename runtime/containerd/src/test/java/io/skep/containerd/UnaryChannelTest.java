@@ -51,7 +51,7 @@ class UnaryChannelTest {
             Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -100,14 +100,14 @@ class UnaryChannelTest {
 
     @BeforeEach
     void start() throws IOException {
-        socket = folder.resolve("s");
+        socket = directory.resolve("s");
         containerd = new Containerd(socket, "a namespace", loops);
         serve(new Images());
     }
 
     /** Each server removes its own socket when it ends, so that the path that is known leads to the newest. */
     private void serve(BindableService service) throws IOException {
-        Path own = folder.resolve("server-" + ++servers);
+        Path own = directory.resolve("server-" + ++servers);
         Files.deleteIfExists(socket);
         Files.createSymbolicLink(socket, own);
         server = NettyServerBuilder.forAddress(new DomainSocketAddress(own.toString()))

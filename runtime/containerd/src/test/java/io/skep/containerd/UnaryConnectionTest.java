@@ -34,21 +34,21 @@ class UnaryConnectionTest {
     private static final int ANSWER_BYTES_MAX = 1 << 16;
     private static final byte[] BODY = {0, 0, 0, 0, 2, 8, 1};
 
-    private Path folder = Path.of("");
+    private Path directory = Path.of("");
 
     @BeforeTry
     void createDirectory() throws IOException {
-        folder = Files.createTempDirectory("skep-unary");
+        directory = Files.createTempDirectory("skep-unary");
     }
 
     @AfterTry
     void deleteDirectory() throws IOException {
-        Files.deleteIfExists(folder.resolve("socket"));
-        Files.delete(folder);
+        Files.deleteIfExists(directory.resolve("socket"));
+        Files.delete(directory);
     }
 
     private UnaryConnection.Response answer(byte[] sent) throws IOException {
-        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(folder.resolve("socket"));
+        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("socket"));
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(address);
             try (UnaryConnection connection = new UnaryConnection(address, ANSWER_BYTES_MAX);
@@ -133,7 +133,7 @@ class UnaryConnectionTest {
                     try {
                         answer(sent);
                     } finally {
-                        Files.deleteIfExists(folder.resolve("socket"));
+                        Files.deleteIfExists(directory.resolve("socket"));
                     }
                 })
                 .isInstanceOf(IOException.class)

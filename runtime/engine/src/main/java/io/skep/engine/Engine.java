@@ -309,7 +309,7 @@ public final class Engine implements AutoCloseable {
         Containerd containerd = opened.containerd();
         Path root = settings.dataRoot().resolve("engine");
         LayerStore layers = new LayerStore(containerd, LayerStore.usableSnapshotter(containerd));
-        ContainerRecordStore folder = new ContainerRecordStore(root.resolve("containers"));
+        ContainerRecordStore directory = new ContainerRecordStore(root.resolve("containers"));
         ImageStore store = new ImageStore(containerd, layers, InstantSource.system());
         Volumes volumes = new Volumes(
                 volumesDirectory(), volumePlugins, fences.root(), executor, InstantSource.system(), events::publish);
@@ -324,14 +324,14 @@ public final class Engine implements AutoCloseable {
         LocalNetworking networking = new LocalNetworking(
                 networks,
                 settings.execRoot().resolve("netns"),
-                new NetworkFiles(folder, settings.networks()),
+                new NetworkFiles(directory, settings.networks()),
                 executor);
         networking.reconcileHost();
         ContainerContext parts = new ContainerContext(
                 containerd,
                 layers,
                 opened.pipes(),
-                folder,
+                directory,
                 settings.execRoot().resolve("pipes"),
                 networking,
                 new VolumeMounts(
@@ -361,7 +361,7 @@ public final class Engine implements AutoCloseable {
                     imageUses.recordUse(image.id());
                     return image;
                 },
-                new LogDrivers(folder::directory, loops, executor, LogDrivers.JOURNAL),
+                new LogDrivers(directory::directory, loops, executor, LogDrivers.JOURNAL),
                 settings.containers());
         DistributionClient registries = new DistributionClient(settings.registries(), System.getenv());
         Images images = new Images(

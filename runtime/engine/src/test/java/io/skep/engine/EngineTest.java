@@ -30,16 +30,16 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 @Tag("privileged")
 final class EngineTest {
-    private Path folder;
+    private Path directory;
 
     @BeforeEach
     void createDirectory() throws IOException {
-        folder = Files.createTempDirectory(Path.of("/var/tmp"), "skep-engine-test");
+        directory = Files.createTempDirectory(Path.of("/var/tmp"), "skep-engine-test");
     }
 
     @AfterEach
     void deleteDirectory() throws IOException {
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 
     private EngineSettings settings(String name, String containerd) {
@@ -48,8 +48,8 @@ final class EngineTest {
 
     private EngineSettings settings(String name, String containerd, String runtime) {
         return new EngineSettings(
-                folder.resolve(name).resolve("data"),
-                folder.resolve(name).resolve("run"),
+                directory.resolve(name).resolve("data"),
+                directory.resolve(name).resolve("run"),
                 containerd,
                 Map.of("runc", runtime),
                 "runc",
@@ -66,7 +66,8 @@ final class EngineTest {
     void usesManagedOrExternalContainerd() throws Exception {
         try (Engine own = new Engine(settings("own", ""), new NodeConditions(InstantSource.system()))) {
             assertThat(own.containers().all()).isEmpty();
-            String socket = folder.resolve("own/run/containerd/containerd.sock").toString();
+            String socket =
+                    directory.resolve("own/run/containerd/containerd.sock").toString();
             try (Engine guest =
                     new Engine(settings("guest", "unix://" + socket), new NodeConditions(InstantSource.system()))) {
                 assertThat(guest.containers().all()).isEmpty();
@@ -77,7 +78,7 @@ final class EngineTest {
 
     @Test
     void startsAlthoughRuntimeVersionHangs() throws Exception {
-        Path runtime = Files.writeString(folder.resolve("hanging-runtime"), "#!/bin/sh\nexec sleep 300\n");
+        Path runtime = Files.writeString(directory.resolve("hanging-runtime"), "#!/bin/sh\nexec sleep 300\n");
         Files.setAttribute(runtime, "unix:mode", 0700);
         try (Engine engine =
                 new Engine(settings("hanging", "", runtime.toString()), new NodeConditions(InstantSource.system()))) {
@@ -87,7 +88,7 @@ final class EngineTest {
 
     @Test
     void leavesHostUnchanged() throws Exception {
-        String group = "/" + folder.getFileName();
+        String group = "/" + directory.getFileName();
         HostSnapshot before = HostSnapshot.of(group);
         EngineSettings usual = settings("passing", "");
         try (Engine engine = new Engine(
@@ -131,7 +132,7 @@ final class EngineTest {
 
     @Test
     void missingContainerdErrorSuggestsFix() {
-        String socket = folder.resolve("none.sock").toString();
+        String socket = directory.resolve("none.sock").toString();
         assertThatThrownBy(
                         () -> new Engine(settings("lost", socket), new NodeConditions(InstantSource.system())).close())
                 .hasMessage(

@@ -61,8 +61,8 @@ record HostSnapshot(Map<String, List<String>> byKind) {
         return more;
     }
 
-    private static Stream<String> names(String folder) throws IOException {
-        try (Stream<Path> files = Files.list(Path.of(folder))) {
+    private static Stream<String> names(String directory) throws IOException {
+        try (Stream<Path> files = Files.list(Path.of(directory))) {
             // Shims of any containerd have their sockets there; the folder stays.
             return files.map(Path::toString).filter(each -> !each.equals("/run/containerd")).toList().stream();
         }

@@ -26,7 +26,7 @@ final class OciLayoutWriter {
     static final String NAME_ANNOTATION = "io.containerd.image.name";
     static final String TAG_ANNOTATION = "org.opencontainers.image.ref.name";
     private static final int FILE_MODE = 0444;
-    private static final int FOLDER_MODE = 0755;
+    private static final int DIRECTORY_MODE = 0755;
 
     private final ContentStore contents;
     private final TarArchiveOutputStream tar;
@@ -49,7 +49,7 @@ final class OciLayoutWriter {
 
     private void writeDirectory(String name) throws IOException {
         TarArchiveEntry entry = new TarArchiveEntry(name);
-        entry.setMode(FOLDER_MODE);
+        entry.setMode(DIRECTORY_MODE);
         entry.setModTime(0);
         tar.putArchiveEntry(entry);
         tar.closeArchiveEntry();

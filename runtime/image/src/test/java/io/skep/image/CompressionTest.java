@@ -27,12 +27,12 @@ final class CompressionTest {
     private Path file;
 
     @BeforeEach
-    void writeFile(@TempDir Path folder) throws IOException {
+    void writeFile(@TempDir Path directory) throws IOException {
         byte[] part = new byte[1 << 20];
         new Random(1).nextBytes(part);
         System.arraycopy(part, 0, plain, 0, part.length);
         System.arraycopy(part, 0, plain, PART_BYTES, part.length);
-        file = Files.write(folder.resolve("plain"), plain);
+        file = Files.write(directory.resolve("plain"), plain);
     }
 
     /** From a pipe, the program does not know the size, and so declares the whole window. */

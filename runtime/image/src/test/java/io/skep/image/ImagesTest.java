@@ -817,9 +817,9 @@ final class ImagesTest {
     void freesSpaceWhenPullFillsDisk() throws Exception {
         String name = registry.address + "/full:1";
         published(name, TestImages.image(TestImages.layer("large", LARGE_BYTES)));
-        Path folder = ContainerdFixture.createTempDirectory();
-        run("mount", "-t", "tmpfs", "-o", "size=2m", "skep-test", folder.toString());
-        try (ContainerdFixture small = new ContainerdFixture(folder.resolve("in"))) {
+        Path directory = ContainerdFixture.createTempDirectory();
+        run("mount", "-t", "tmpfs", "-o", "size=2m", "skep-test", directory.toString());
+        try (ContainerdFixture small = new ContainerdFixture(directory.resolve("in"))) {
             ImageStore full = new ImageStore(
                     small.containerd, new LayerStore(small.containerd, "overlayfs"), InstantSource.system());
             assertThatThrownBy(() -> images(full, List.of()).distribution().pull(name, "", "", each -> {}))
@@ -827,8 +827,8 @@ final class ImagesTest {
             assertThat(full.contents().sizes()).isEmpty();
             assertThat(full.names()).isEmpty();
         } finally {
-            run("umount", "-l", folder.toString());
-            Files.delete(folder);
+            run("umount", "-l", directory.toString());
+            Files.delete(directory);
         }
     }
 
@@ -852,10 +852,10 @@ final class ImagesTest {
                   htpasswd:
                     realm: hive
                     path: FOLDER/passwords
-                """, folder -> {
+                """, directory -> {
             try {
-                Files.writeString(folder.resolve("passwords"), "bee:" + HASH_OF_HONEY + "\n");
-                return folder;
+                Files.writeString(directory.resolve("passwords"), "bee:" + HASH_OF_HONEY + "\n");
+                return directory;
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

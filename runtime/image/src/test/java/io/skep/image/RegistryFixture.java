@@ -47,14 +47,14 @@ final class RegistryFixture implements AutoCloseable {
     /** Method, path and range of all requests that went through the proxy. */
     final List<String> requests = new CopyOnWriteArrayList<>();
 
-    private final Path folder;
+    private final Path directory;
     private final Process process;
     private final HttpServer proxy;
     private final ServerSocket front;
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     RegistryFixture() throws IOException {
-        this("", folder -> folder);
+        this("", directory -> directory);
     }
 
     /**
@@ -64,11 +64,11 @@ final class RegistryFixture implements AutoCloseable {
      * @param prepare puts files into its folder
      */
     RegistryFixture(String more, UnaryOperator<Path> prepare) throws IOException {
-        folder = prepare.apply(Files.createTempDirectory(Path.of("/var/tmp"), "skep-registry-test"));
+        directory = prepare.apply(Files.createTempDirectory(Path.of("/var/tmp"), "skep-registry-test"));
         int port = freePort();
         address = "localhost:" + port;
         Files.writeString(
-                folder.resolve("config.yml"),
+                directory.resolve("config.yml"),
                 """
                 version: 0.1
                 log:
@@ -80,11 +80,13 @@ final class RegistryFixture implements AutoCloseable {
                     enabled: true
                 http:
                   addr: 127.0.0.1:%d
-                """.formatted(folder.resolve("data"), port) + more.replace("FOLDER", folder.toString()));
+                """.formatted(directory.resolve("data"), port) + more.replace("FOLDER", directory.toString()));
         process = new ProcessBuilder(
-                        "docker-registry", "serve", folder.resolve("config.yml").toString())
+                        "docker-registry",
+                        "serve",
+                        directory.resolve("config.yml").toString())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile())
+                .redirectOutput(directory.resolve("log").toFile())
                 .start();
         awaitStart();
         proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -110,7 +112,8 @@ final class RegistryFixture implements AutoCloseable {
                 return;
             } catch (IOException e) {
                 if (!process.isAlive() || System.nanoTime() > deadlineNanos) {
-                    throw new IOException("the registry does not start: " + Files.readString(folder.resolve("log")), e);
+                    throw new IOException(
+                            "the registry does not start: " + Files.readString(directory.resolve("log")), e);
                 }
                 Thread.onSpinWait();
             }
@@ -209,6 +212,6 @@ final class RegistryFixture implements AutoCloseable {
         proxy.stop(0);
         executor.shutdownNow();
         process.destroyForcibly().onExit().join();
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 }

@@ -17,9 +17,9 @@ final class NodeGossipFactory implements ClusterNetworks.GossipFactory {
     private final Path file;
     private final Path addressFile;
 
-    NodeGossipFactory(Path folder) {
-        file = folder.resolve("name");
-        addressFile = folder.resolve("address");
+    NodeGossipFactory(Path directory) {
+        file = directory.resolve("name");
+        addressFile = directory.resolve("address");
     }
 
     @Override

@@ -29,13 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 final class HostResolverTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NetworkFiles files() {
         ContainerRecords none = new ContainerRecords() {
             @Override
             public Path directory(String id) {
-                return folder.resolve(id);
+                return directory.resolve(id);
             }
 
             @Override
@@ -46,7 +46,7 @@ final class HostResolverTest {
         return new NetworkFiles(
                 none,
                 NetworkSettings.DEFAULT,
-                new HostResolver(folder.resolve("resolv.conf"), folder.resolve("uplink")));
+                new HostResolver(directory.resolve("resolv.conf"), directory.resolve("uplink")));
     }
 
     private static final class NoNames implements EmbeddedDnsServer.Resolver {
@@ -87,8 +87,8 @@ final class HostResolverTest {
 
     @Test
     void theEmbeddedServerForwardsToTheStubAndFollowsChanges() throws IOException {
-        NetworkNamespace host = NetworkNamespace.create(folder.resolve("host"));
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
+        NetworkNamespace host = NetworkNamespace.create(directory.resolve("host"));
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
         InetAddress stub = InetAddress.ofLiteral("127.0.0.53");
         InetAddress other = InetAddress.ofLiteral("127.0.0.2");
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -99,21 +99,21 @@ final class HostResolverTest {
                 DnsClient client = new DnsClient(container)) {
             // Before DHCP there is no file.
             assertThat(client.addresses("example.test")).contains(Set.of());
-            Files.writeString(folder.resolve("uplink"), "nameserver 127.0.0.2\n");
-            Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.53\n");
+            Files.writeString(directory.resolve("uplink"), "nameserver 127.0.0.2\n");
+            Files.writeString(directory.resolve("resolv.conf"), "nameserver 127.0.0.53\n");
             assertThat(client.addresses("example.test")).contains(Set.of(stub));
-            Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.2\n");
+            Files.writeString(directory.resolve("resolv.conf"), "nameserver 127.0.0.2\n");
             assertThat(client.addresses("example.test")).contains(Set.of(other));
         } finally {
-            NetworkNamespace.delete(folder.resolve("container"));
-            NetworkNamespace.delete(folder.resolve("host"));
+            NetworkNamespace.delete(directory.resolve("container"));
+            NetworkNamespace.delete(directory.resolve("host"));
         }
     }
 
     @Test
     void onlyContainersInTheHostNetworkGetTheStubInTheirFile() throws IOException {
-        Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.53\n");
-        Files.writeString(folder.resolve("uplink"), "nameserver 192.168.1.1\n");
+        Files.writeString(directory.resolve("resolv.conf"), "nameserver 127.0.0.53\n");
+        Files.writeString(directory.resolve("uplink"), "nameserver 192.168.1.1\n");
         assertThat(files().resolver(HostConfig.getDefaultInstance()).servers()).containsExactly("192.168.1.1");
         assertThat(files().resolver(
                                 HostConfig.newBuilder().setNetworkMode("host").build())
@@ -123,8 +123,9 @@ final class HostResolverTest {
 
     @Test
     void theOptionsOfTheStubApplyOnlyWhereTheStubAnswers() throws IOException {
-        Files.writeString(folder.resolve("resolv.conf"), "nameserver 127.0.0.53\noptions edns0 trust-ad\nsearch .\n");
-        Files.writeString(folder.resolve("uplink"), "nameserver 192.168.1.1\nsearch .\n");
+        Files.writeString(
+                directory.resolve("resolv.conf"), "nameserver 127.0.0.53\noptions edns0 trust-ad\nsearch .\n");
+        Files.writeString(directory.resolve("uplink"), "nameserver 192.168.1.1\nsearch .\n");
         HostConfig.Builder host = HostConfig.newBuilder();
         assertThat(files().resolver(host.setNetworkMode("bridge").build()).text())
                 .isEqualTo("nameserver 192.168.1.1\nsearch .\n");

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the server with raw HTTP. */
 public class ApiServerTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FakeNode node = new FakeNode();
     private ApiServer server;
@@ -34,7 +34,7 @@ public class ApiServerTest {
 
     @BeforeEach
     void listen() throws IOException {
-        server = new ApiServer(engine(folder), node, null);
+        server = new ApiServer(engine(directory), node, null);
         address = (InetSocketAddress)
                 server.listen(new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));
     }
@@ -44,9 +44,17 @@ public class ApiServerTest {
         server.close();
     }
 
-    public static EngineInfo engine(Path folder) {
+    public static EngineInfo engine(Path directory) {
         return new EngineInfo(
-                "ID", "board", "0.1.0", "abc", "", folder, () -> List.of("a=b"), () -> false, () -> List.of("careful"));
+                "ID",
+                "board",
+                "0.1.0",
+                "abc",
+                "",
+                directory,
+                () -> List.of("a=b"),
+                () -> false,
+                () -> List.of("careful"));
     }
 
     @Test
@@ -65,7 +73,7 @@ public class ApiServerTest {
 
     @Test
     void internalErrorIsReturnedAndLogged() throws Exception {
-        EngineInfo broken = new EngineInfo("ID", "board", "0.1.0", "abc", "", folder, List::of, () -> false, () -> {
+        EngineInfo broken = new EngineInfo("ID", "board", "0.1.0", "abc", "", directory, List::of, () -> false, () -> {
             throw new NoClassDefFoundError("io/skep/Gone");
         });
         try (ApiServer other = new ApiServer(broken, node, null);
@@ -192,8 +200,8 @@ public class ApiServerTest {
     @Test
     @Tag("privileged")
     void unixSocketIsForOwnerAndGroupAndReplacesStaleOne() throws IOException {
-        Path socket = folder.resolve("api.sock");
-        try (ApiServer first = new ApiServer(engine(folder), node, null)) {
+        Path socket = directory.resolve("api.sock");
+        try (ApiServer first = new ApiServer(engine(directory), node, null)) {
             first.listen(new ListenAddress.Unix(socket, "root"));
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
                     .isEqualTo("rw-rw----");
@@ -209,7 +217,7 @@ public class ApiServerTest {
 
     @Test
     void reportsUnknownGroup() {
-        assertThatThrownBy(() -> server.listen(new ListenAddress.Unix(folder.resolve("x.sock"), "no-such-group")))
+        assertThatThrownBy(() -> server.listen(new ListenAddress.Unix(directory.resolve("x.sock"), "no-such-group")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("group 'no-such-group' not found");
     }

@@ -189,10 +189,10 @@ class ApiVersionsTest {
 
     @Test
     void anImageIsMountedReadOnlyAndOutlivesItsName() throws Exception {
-        Path files = Files.createDirectories(served.folder.resolve("files/sub"));
+        Path files = Files.createDirectories(served.directory.resolve("files/sub"));
         Files.writeString(files.resolve("word"), "honey");
-        Path archive = served.folder.resolve("files.tar");
-        assertThat(new ProcessBuilder("tar", "-C", served.folder + "/files", "-cf", archive.toString(), ".")
+        Path archive = served.directory.resolve("files.tar");
+        assertThat(new ProcessBuilder("tar", "-C", served.directory + "/files", "-cf", archive.toString(), ".")
                         .start()
                         .waitFor())
                 .isZero();
@@ -216,7 +216,7 @@ class ApiVersionsTest {
         assertThat(docker.ok("cp", "reader:/part/word", "-")).contains("honey");
         assertThat(get("/containers/reader/json")).contains("'Type':'image','Name':'data'", "'RW':false");
         docker.ok("rm", "reader");
-        assertThat(Files.readString(Path.of("/proc/self/mountinfo"))).doesNotContain(served.folder + "/run/mounts");
+        assertThat(Files.readString(Path.of("/proc/self/mountinfo"))).doesNotContain(served.directory + "/run/mounts");
 
         assertThat(docker.run("create", "--mount=type=image,source=absent,target=/x", "bb")
                         .err())
@@ -230,9 +230,9 @@ class ApiVersionsTest {
 
     @Test
     void olderClientsAreRejectedBelowTheConfiguredMinimum() throws Exception {
-        Path folder = Files.createDirectory(served.folder.resolve("strict"));
-        EngineInfo info =
-                new EngineInfo("ID", "host", "0.1.0", "", "", folder, folder, List::of, () -> false, List::of, "1.44");
+        Path directory = Files.createDirectory(served.directory.resolve("strict"));
+        EngineInfo info = new EngineInfo(
+                "ID", "host", "0.1.0", "", "", directory, directory, List::of, () -> false, List::of, "1.44");
         try (ApiServer strict = new ApiServer(info, new FakeNode(), null)) {
             InetSocketAddress address = (InetSocketAddress) strict.listen(
                     new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));

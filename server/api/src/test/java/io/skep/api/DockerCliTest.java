@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("privileged")
 class DockerCliTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FakeNode node = new FakeNode();
     private FakeCluster cluster;
@@ -37,8 +37,8 @@ class DockerCliTest {
         cluster =
                 FakeCluster.start(RootCertificateAuthority.create(Instant.now()).certificatePem());
         node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
-        server = new ApiServer(ApiServerTest.engine(folder), node, null);
-        socket = folder.resolve("api.sock");
+        server = new ApiServer(ApiServerTest.engine(directory), node, null);
+        socket = directory.resolve("api.sock");
         server.listen(new ListenAddress.Unix(socket, ""));
     }
 
@@ -229,7 +229,7 @@ class DockerCliTest {
     }
 
     private String secretFile() throws IOException {
-        Path file = folder.resolve("data");
+        Path file = directory.resolve("data");
         java.nio.file.Files.writeString(file, "hidden");
         return file.toString();
     }
@@ -387,7 +387,7 @@ class DockerCliTest {
     @MethodSource("io.skep.api.DockerCli#programs")
     void stackDeploy(String program) throws Exception {
         DockerCli docker = docker(program);
-        Path file = folder.resolve("stack.yml");
+        Path file = directory.resolve("stack.yml");
         java.nio.file.Files.writeString(file, """
                 version: "3.8"
                 services:

@@ -20,7 +20,7 @@ import java.util.Optional;
 
 /** A real engine in its own directory, with the API on a unix socket there. */
 public final class EngineFixture implements AutoCloseable {
-    public final Path folder;
+    public final Path directory;
     public final Engine engine;
     /** Where the API is served beside the socket. */
     public final InetSocketAddress address;
@@ -38,18 +38,18 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     public EngineFixture(String cgroupParent, FakeNode node, Path parent) throws IOException {
-        folder = Files.createTempDirectory(parent, "skep-api");
-        engine = new Engine(settings(folder, cgroupParent), new NodeConditions(InstantSource.system()));
-        server = new ApiServer(ApiServerTest.engine(folder), node, engine);
+        directory = Files.createTempDirectory(parent, "skep-api");
+        engine = new Engine(settings(directory, cgroupParent), new NodeConditions(InstantSource.system()));
+        server = new ApiServer(ApiServerTest.engine(directory), node, engine);
         server.listen(new ListenAddress.Unix(socket(), ""));
         address = (InetSocketAddress)
                 server.listen(new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));
     }
 
-    public static EngineSettings settings(Path folder, String cgroupParent) {
+    public static EngineSettings settings(Path directory, String cgroupParent) {
         return new EngineSettings(
-                folder.resolve("data"),
-                folder.resolve("run"),
+                directory.resolve("data"),
+                directory.resolve("run"),
                 "",
                 Map.of("runc", "runc"),
                 "runc",
@@ -59,22 +59,23 @@ public final class EngineFixture implements AutoCloseable {
                 HostConfig.getDefaultInstance(),
                 EngineSettings.BUILD_CACHE_BYTES,
                 Optional.empty(),
-                List.of(folder.resolve("cdi")));
+                List.of(directory.resolve("cdi")));
     }
 
     public Path socket() {
-        return folder.resolve("docker.sock");
+        return directory.resolve("docker.sock");
     }
 
     /** Makes an image of busybox alone, which is called bb. */
     public void importImage() throws Exception {
-        Path root = Files.createDirectories(folder.resolve("root/bin"));
+        Path root = Files.createDirectories(directory.resolve("root/bin"));
         Files.copy(Path.of("/bin/busybox"), root.resolve("busybox"));
         for (String name : List.of("sh", "cat", "sleep", "echo", "true", "stty", "wc", "head")) {
             Files.createSymbolicLink(root.resolve(name), Path.of("busybox"));
         }
-        Path archive = folder.resolve("root.tar");
-        Process tar = new ProcessBuilder("tar", "-C", folder.resolve("root").toString(), "-cf", archive.toString(), ".")
+        Path archive = directory.resolve("root.tar");
+        Process tar = new ProcessBuilder(
+                        "tar", "-C", directory.resolve("root").toString(), "-cf", archive.toString(), ".")
                 .inheritIO()
                 .start();
         if (tar.waitFor() != 0) {
@@ -89,6 +90,6 @@ public final class EngineFixture implements AutoCloseable {
     public void close() throws IOException {
         server.close();
         engine.close();
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 }

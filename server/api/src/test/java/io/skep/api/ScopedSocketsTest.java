@@ -28,19 +28,19 @@ class ScopedSocketsTest {
             .build();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void socketRuleAppliesWhileAccessControlIsDisabled() throws Exception {
         FakeNode node = new FakeNode();
         try (FakeCluster cluster = FakeCluster.start(
                         RootCertificateAuthority.create(Instant.now()).certificatePem());
-                ApiServer server = new ApiServer(ApiServerTest.engine(folder), node, null)) {
+                ApiServer server = new ApiServer(ApiServerTest.engine(directory), node, null)) {
             node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
             var _ = cluster.execute(Command.newBuilder()
                     .setUpdateAccess(UpdateAccess.newBuilder().setGrant(RULE))
                     .build());
-            Path socket = folder.resolve("own/traefik/docker.sock");
+            Path socket = directory.resolve("own/traefik/docker.sock");
             server.listen(new ListenAddress.Scoped(socket, RULE.getSubject()));
             DockerCli docker = new DockerCli(
                     DockerCli.programs().findFirst().orElseThrow(), Map.of("DOCKER_HOST", "unix://" + socket));
@@ -59,14 +59,14 @@ class ScopedSocketsTest {
         EmbeddedChannel channel = new EmbeddedChannel();
         CountDownLatch closed = new CountDownLatch(1);
         channel.closeFuture().addListener(_ -> closed.countDown());
-        ScopedSockets sockets = new ScopedSockets(folder, address -> {
+        ScopedSockets sockets = new ScopedSockets(directory, address -> {
             opened.add(address);
             return channel;
         });
 
         sockets.reconcile(Access.newBuilder().addRules(RULE).build());
         assertThat(opened.poll(20, TimeUnit.SECONDS))
-                .isEqualTo(new ListenAddress.Scoped(folder.resolve("traefik/docker.sock"), "socket:traefik"));
+                .isEqualTo(new ListenAddress.Scoped(directory.resolve("traefik/docker.sock"), "socket:traefik"));
         sockets.reconcile(Access.getDefaultInstance());
         assertThat(closed.await(20, TimeUnit.SECONDS)).isTrue();
     }

@@ -20,19 +20,19 @@ import javax.net.ssl.SSLContext;
 
 /** A self-signed RSA certificate for a test's servers. Clients trust it as a CA. */
 public final class TestCertificate {
-    private final Path folder;
+    private final Path directory;
 
     /**
      * Writes the certificate and its key into a directory.
      *
      * @param names the subject alternative names, such as {@code IP:10.0.0.1,DNS:example.com}
      */
-    public TestCertificate(Path folder, String names) throws IOException, InterruptedException {
-        this.folder = folder;
+    public TestCertificate(Path directory, String names) throws IOException, InterruptedException {
+        this.directory = directory;
         String command = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout key.pem -out cert.pem"
                 + " -addext subjectAltName=" + names;
         Process openssl = new ProcessBuilder(command.split(" ", -1))
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         if (openssl.waitFor() != 0) {
@@ -41,11 +41,11 @@ public final class TestCertificate {
     }
 
     public Path certificateFile() {
-        return folder.resolve("cert.pem");
+        return directory.resolve("cert.pem");
     }
 
     Path keyFile() {
-        return folder.resolve("key.pem");
+        return directory.resolve("key.pem");
     }
 
     Certificate certificate() throws IOException, GeneralSecurityException {

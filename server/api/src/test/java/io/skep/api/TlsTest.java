@@ -208,11 +208,11 @@ class TlsTest {
     }
 
     private DockerCli docker(String client) throws IOException {
-        Path folder = Files.createTempDirectory(certificates, "client");
-        Files.copy(certificates.resolve("ca.pem"), folder.resolve("ca.pem"));
+        Path directory = Files.createTempDirectory(certificates, "client");
+        Files.copy(certificates.resolve("ca.pem"), directory.resolve("ca.pem"));
         if (!client.isEmpty()) {
-            Files.copy(certificates.resolve(client + ".pem"), folder.resolve("cert.pem"));
-            Files.copy(certificates.resolve(client + "-key.pem"), folder.resolve("key.pem"));
+            Files.copy(certificates.resolve(client + ".pem"), directory.resolve("cert.pem"));
+            Files.copy(certificates.resolve(client + "-key.pem"), directory.resolve("key.pem"));
         }
         return new DockerCli(
                 DockerCli.programs().findFirst().orElseThrow(),
@@ -222,7 +222,7 @@ class TlsTest {
                         "DOCKER_TLS_VERIFY",
                         "1",
                         "DOCKER_CERT_PATH",
-                        folder.toString()));
+                        directory.toString()));
     }
 
     @Test

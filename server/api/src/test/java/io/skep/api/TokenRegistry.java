@@ -50,20 +50,21 @@ public final class TokenRegistry implements AutoCloseable {
     /**
      * Starts both.
      *
-     * @param folder an empty one
+     * @param directory an empty one
      * @param host address of this machine under which they are reached
      */
-    public TokenRegistry(Path folder, String host) throws IOException, InterruptedException, GeneralSecurityException {
-        this(folder, host, new TestCertificate(folder, "IP:" + host), false);
+    public TokenRegistry(Path directory, String host)
+            throws IOException, InterruptedException, GeneralSecurityException {
+        this(directory, host, new TestCertificate(directory, "IP:" + host), false);
     }
 
     /** Starts both with TLS. */
-    public static TokenRegistry withTls(Path folder, String host, TestCertificate certificate)
+    public static TokenRegistry withTls(Path directory, String host, TestCertificate certificate)
             throws IOException, GeneralSecurityException {
-        return new TokenRegistry(folder, host, certificate, true);
+        return new TokenRegistry(directory, host, certificate, true);
     }
 
-    private TokenRegistry(Path folder, String host, TestCertificate certificate, boolean tls)
+    private TokenRegistry(Path directory, String host, TestCertificate certificate, boolean tls)
             throws IOException, GeneralSecurityException {
         this.certificate =
                 Base64.getEncoder().encodeToString(certificate.certificate().getEncoded());
@@ -77,7 +78,7 @@ public final class TokenRegistry implements AutoCloseable {
             port = socket.getLocalPort();
         }
         address = host + ":" + port;
-        Files.writeString(folder.resolve("config.yml"), """
+        Files.writeString(directory.resolve("config.yml"), """
                 version: 0.1
                 log:
                   level: error
@@ -94,7 +95,7 @@ public final class TokenRegistry implements AutoCloseable {
                     issuer: queen
                     rootcertbundle: %s
                 """.formatted(
-                        folder.resolve("data"),
+                        directory.resolve("data"),
                         address,
                         tls ? "certificate: " + certificate.certificateFile() + ", key: " + certificate.keyFile() : "",
                         tls ? "https" : "http",
@@ -102,16 +103,19 @@ public final class TokenRegistry implements AutoCloseable {
                         tokens.getAddress().getPort(),
                         certificate.certificateFile()));
         registry = new ProcessBuilder(
-                        "docker-registry", "serve", folder.resolve("config.yml").toString())
+                        "docker-registry",
+                        "serve",
+                        directory.resolve("config.yml").toString())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile())
+                .redirectOutput(directory.resolve("log").toFile())
                 .start();
         while (true) {
             try (Socket connection = new Socket(host, port)) {
                 break;
             } catch (IOException e) {
                 if (!registry.isAlive()) {
-                    throw new IOException("the registry does not start: " + Files.readString(folder.resolve("log")), e);
+                    throw new IOException(
+                            "the registry does not start: " + Files.readString(directory.resolve("log")), e);
                 }
                 Thread.onSpinWait();
             }

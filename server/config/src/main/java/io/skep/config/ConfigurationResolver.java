@@ -202,16 +202,16 @@ final class ConfigurationResolver {
             rows.put(ConfigKey.TLS, List.of(new Row("true", List.of(verify.source()))));
         }
         TlsMode mode = verified ? TlsMode.MUTUAL : asked || mentioned ? TlsMode.SERVER : TlsMode.OFF;
-        Path folder = surroundings.defaultCertificates();
-        SettingSource folderSource =
+        Path directory = surroundings.defaultCertificates();
+        SettingSource directorySource =
                 surroundings.variables().getOrDefault("DOCKER_CERT_PATH", "").isEmpty()
                         ? DEFAULT
                         : new SettingSource.Environment("DOCKER_CERT_PATH");
         return new Configuration.Tls(
                 mode,
-                path(ConfigKey.TLSCACERT, folder.resolve("ca.pem"), folderSource),
-                path(ConfigKey.TLSCERT, folder.resolve("cert.pem"), folderSource),
-                path(ConfigKey.TLSKEY, folder.resolve("key.pem"), folderSource));
+                path(ConfigKey.TLSCACERT, directory.resolve("ca.pem"), directorySource),
+                path(ConfigKey.TLSCERT, directory.resolve("cert.pem"), directorySource),
+                path(ConfigKey.TLSKEY, directory.resolve("key.pem"), directorySource));
     }
 
     private List<ListenHost> hosts(TlsMode mode, boolean insecure) {
@@ -297,8 +297,8 @@ final class ConfigurationResolver {
     }
 
     private Optional<Path> dockerDataRoot() {
-        String folder = single(ConfigKey.REGISTRY_FOR_DOCKER, "", DEFAULT).text();
-        return folder.isEmpty() ? Optional.empty() : Optional.of(absolute(ConfigKey.REGISTRY_FOR_DOCKER, folder));
+        String directory = single(ConfigKey.REGISTRY_FOR_DOCKER, "", DEFAULT).text();
+        return directory.isEmpty() ? Optional.empty() : Optional.of(absolute(ConfigKey.REGISTRY_FOR_DOCKER, directory));
     }
 
     private Configuration.Lan lan() {

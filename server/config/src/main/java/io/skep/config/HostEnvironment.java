@@ -48,8 +48,8 @@ public record HostEnvironment(Map<String, String> variables, boolean windows, Pa
 
     /** Returns the folder of {@code ca.pem}, {@code cert.pem} and {@code key.pem} when the files are not named. */
     Path defaultCertificates() {
-        String folder = variables.getOrDefault("DOCKER_CERT_PATH", "");
-        return folder.isEmpty() ? home.resolve(".docker") : Path.of(folder);
+        String directory = variables.getOrDefault("DOCKER_CERT_PATH", "");
+        return directory.isEmpty() ? home.resolve(".docker") : Path.of(directory);
     }
 
     private Path programData() {

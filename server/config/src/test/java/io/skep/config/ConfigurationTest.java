@@ -226,7 +226,7 @@ class ConfigurationTest {
     private static final HostEnvironment LINUX = new HostEnvironment(Map.of(), false, Path.of("/root"), false);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void defaults() {
@@ -522,7 +522,7 @@ class ConfigurationTest {
         assertThat(LoadedConfiguration.load(DaemonArguments.parse(List.of()), windows())
                         .file())
                 .isEmpty();
-        Path missing = folder.resolve("missing.json");
+        Path missing = directory.resolve("missing.json");
         assertThatThrownBy(() -> LoadedConfiguration.load(
                         DaemonArguments.parse(List.of("--config-file", missing.toString())), LINUX))
                 .hasMessage(missing + ": configuration file not found; create it or check --config-file");
@@ -535,9 +535,9 @@ class ConfigurationTest {
     void usesWindowsDefaultPaths() {
         Configuration configuration = LoadedConfiguration.load(DaemonArguments.parse(List.of()), windows())
                 .configuration();
-        assertThat(windows().defaultConfigurationFile()).isEqualTo(folder.resolve("skep/daemon.json"));
-        assertThat(configuration.dataRoot()).isEqualTo(folder.resolve("skep/data"));
-        assertThat(configuration.hosts()).containsExactly(new ListenHost.Unix(folder.resolve("skep/skep.sock")));
+        assertThat(windows().defaultConfigurationFile()).isEqualTo(directory.resolve("skep/daemon.json"));
+        assertThat(configuration.dataRoot()).isEqualTo(directory.resolve("skep/data"));
+        assertThat(configuration.hosts()).containsExactly(new ListenHost.Unix(directory.resolve("skep/skep.sock")));
     }
 
     @ParameterizedTest
@@ -863,7 +863,7 @@ class ConfigurationTest {
 
     @Test
     void readsSeccompProfileFromFile() throws IOException {
-        Path profile = Files.writeString(folder.resolve("profile.json"), "{\"defaultAction\": \"SCMP_ACT_ALLOW\"}");
+        Path profile = Files.writeString(directory.resolve("profile.json"), "{\"defaultAction\": \"SCMP_ACT_ALLOW\"}");
         assertThat(load("{}", "--seccomp-profile=" + profile)
                         .configuration()
                         .engine()
@@ -971,7 +971,7 @@ class ConfigurationTest {
     }
 
     private HostEnvironment windows() {
-        return new HostEnvironment(Map.of("ProgramData", folder.toString()), true, folder, false);
+        return new HostEnvironment(Map.of("ProgramData", directory.toString()), true, directory, false);
     }
 
     private static String sources(LoadedConfiguration loaded, String key) {
@@ -983,7 +983,7 @@ class ConfigurationTest {
     }
 
     private Path file() {
-        return folder.resolve("daemon.json");
+        return directory.resolve("daemon.json");
     }
 
     private LoadedConfiguration load(String json, String... flags) {

@@ -128,7 +128,7 @@ final class Daemon {
         atStart.file().ifPresent(file -> LOG.info("config: loaded {}", file));
         conditions.listen(Daemon::logConditions);
 
-        DataDirectory dataFolder = register("data-root", DataDirectory.open(configuration.dataRoot()));
+        DataDirectory dataDirectory = register("data-root", DataDirectory.open(configuration.dataRoot()));
         try {
             new FeatureLevelFile(configuration.dataRoot()).requireSupported();
         } catch (IOException e) {
@@ -162,7 +162,7 @@ final class Daemon {
         ApiListeners listeners =
                 register("listeners", new ApiListeners(configuration, serviceManager, serverCertificates));
         NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
-        EngineInfo info = engineInfo(dataFolder.engineId());
+        EngineInfo info = engineInfo(dataDirectory.engineId());
         ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy()));
         // Closed before the API server, so that requests are still served during the leadership transfer.
         register("node", node);
@@ -177,7 +177,7 @@ final class Daemon {
         }
         if (engine != null
                 && tasks != null
-                && configuration.engine().diskGc().orElseGet(dataFolder::collectsGarbageByDefault)) {
+                && configuration.engine().diskGc().orElseGet(dataDirectory::collectsGarbageByDefault)) {
             engine.collectGarbage(() -> {
                 SwarmNode.Status swarm = node.status();
                 return swarm.state() == SwarmNode.LocalState.INACTIVE

@@ -19,18 +19,18 @@ final class RuntimeScripts {
      * Writes the scripts that are needed.
      *
      * @param runtimes programs by name, some with arguments behind them
-     * @param folder must allow execution, unlike /run, which is often mounted noexec
+     * @param directory must allow execution, unlike /run, which is often mounted noexec
      * @return paths of programs by name
      */
-    static Map<String, String> write(Map<String, String> runtimes, Path folder) throws StartException {
+    static Map<String, String> write(Map<String, String> runtimes, Path directory) throws StartException {
         Map<String, String> paths = new TreeMap<>(runtimes);
         for (Map.Entry<String, String> runtime : paths.entrySet()) {
             if (runtime.getValue().contains(" ")) {
                 try {
-                    Files.createDirectories(folder);
-                    Path script = folder.resolve(runtime.getKey());
+                    Files.createDirectories(directory);
+                    Path script = directory.resolve(runtime.getKey());
                     // Made beside it: a shim may be about to run the one that is there.
-                    Path next = Files.createTempFile(folder, ".new", "");
+                    Path next = Files.createTempFile(directory, ".new", "");
                     Files.writeString(next, "#!/bin/sh\nexec " + runtime.getValue() + " \"$@\"\n");
                     Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rwx------"));
                     Files.move(next, script, StandardCopyOption.ATOMIC_MOVE);

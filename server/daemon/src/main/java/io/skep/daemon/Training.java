@@ -55,12 +55,12 @@ final class Training {
             {"Image": "trained", "Cmd": ["/busybox", "echo", "trained"], "ExposedPorts": {"80/tcp": {}},
              "HostConfig": {"PortBindings": {"80/tcp": [{}]}, "NetworkMode": \"""";
 
-    private final Path folder;
+    private final Path directory;
     private final Path socket;
 
-    private Training(Path folder) {
-        this.folder = folder;
-        this.socket = folder.resolve("s.sock");
+    private Training(Path directory) {
+        this.directory = directory;
+        this.socket = directory.resolve("s.sock");
     }
 
     /** Takes an empty folder to live in, and the network of a container: none, unless the host's may change. */
@@ -84,15 +84,15 @@ final class Training {
 
     private int runDaemon(Runnable work) throws IOException, ConfigurationException, StartException {
         ApiServer.preloadTransport();
-        Path configurationFile = Files.writeString(folder.resolve("daemon.json"), "{}");
+        Path configurationFile = Files.writeString(directory.resolve("daemon.json"), "{}");
         DaemonArguments parsed = DaemonArguments.parse(List.of(
                 "--config-file=" + configurationFile,
                 "--host=unix://" + socket,
                 "--engine=" + ("root".equals(System.getProperty("user.name")) ? "containerd" : "none"),
-                "--data-root=" + folder.resolve("data"),
-                "--exec-root=" + folder.resolve("exec"),
-                "--pidfile=" + folder.resolve("pid")));
-        HostEnvironment surroundings = new HostEnvironment(Map.of(), false, folder, false);
+                "--data-root=" + directory.resolve("data"),
+                "--exec-root=" + directory.resolve("exec"),
+                "--pidfile=" + directory.resolve("pid")));
+        HostEnvironment surroundings = new HostEnvironment(Map.of(), false, directory, false);
         LoadedConfiguration loaded = LoadedConfiguration.load(parsed, surroundings);
         StandardErrorLog.configure(loaded.configuration().log());
         // By the way of the program itself, so that the cache has its class too.

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 class DataDirectoryTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Whoever brings the daemon.json of a Docker Engine may name its folder in it. */
     @Test
@@ -31,9 +31,9 @@ class DataDirectoryTest {
     @Test
     void rejectsDockerDataRoot() throws Exception {
         for (String name : List.of("buildkit", "containers", "image", "swarm", "volumes")) {
-            Files.createDirectory(folder.resolve(name));
+            Files.createDirectory(directory.resolve(name));
         }
-        assertThatThrownBy(() -> DataDirectory.open(folder))
-                .hasMessageStartingWith("data-root " + folder + " belongs to a Docker Engine");
+        assertThatThrownBy(() -> DataDirectory.open(directory))
+                .hasMessageStartingWith("data-root " + directory + " belongs to a Docker Engine");
     }
 }

@@ -15,13 +15,13 @@ class JournalPriorityTest {
     }
 
     @Test
-    void aRedirectedStreamIsNotTheJournal(@TempDir Path folder) throws Exception {
-        Path journal = Files.createFile(folder.resolve("journal"));
+    void aRedirectedStreamIsNotTheJournal(@TempDir Path directory) throws Exception {
+        Path journal = Files.createFile(directory.resolve("journal"));
         String variable = TestProcess.run("stat", "--format=%d:%i", journal.toString())
                 .output()
                 .strip();
         assertThat(JournalPriority.isJournal(variable, journal)).isTrue();
-        assertThat(JournalPriority.isJournal(variable, Files.createFile(folder.resolve("log"))))
+        assertThat(JournalPriority.isJournal(variable, Files.createFile(directory.resolve("log"))))
                 .isFalse();
         assertThat(JournalPriority.isJournal(null, journal)).isFalse();
     }

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 class RuntimeScriptsTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void aRuntimeIsCalledWithItsArguments() throws Exception {
         Map<String, String> written = Map.of("runc", "runc", "loud", "/bin/echo --debug --log=/l");
         for (int start = 0; start < 2; start++) {
-            Map<String, String> paths = RuntimeScripts.write(written, folder.resolve("runtimes"));
+            Map<String, String> paths = RuntimeScripts.write(written, directory.resolve("runtimes"));
             assertThat(paths).containsEntry("runc", "runc").containsOnlyKeys("runc", "loud");
             assertThat(TestProcess.run(paths.getOrDefault("loud", ""), "create", "a b")
                             .output()

@@ -26,11 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ServiceManagerTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void notifiesReadyAndStopping() throws Exception {
-        Path socket = folder.resolve("notify");
+        Path socket = directory.resolve("notify");
         BlockingQueue<String> states = new LinkedBlockingQueue<>();
         try (EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory())) {
             Channel channel = new Bootstrap()
@@ -56,10 +56,10 @@ class ServiceManagerTest {
 
     @Test
     void toleratesMissingServiceManager() {
-        ServiceManager.of(Map.of("NOTIFY_SOCKET", folder.resolve("gone").toString()), 1)
+        ServiceManager.of(Map.of("NOTIFY_SOCKET", directory.resolve("gone").toString()), 1)
                 .ready();
-        assertThatThrownBy(
-                        () -> LinuxSockets.sendDatagram(folder.resolve("gone").toString(), "x"))
+        assertThatThrownBy(() ->
+                        LinuxSockets.sendDatagram(directory.resolve("gone").toString(), "x"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("no such file or directory");
     }

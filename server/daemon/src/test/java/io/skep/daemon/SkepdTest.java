@@ -36,7 +36,7 @@ class SkepdTest {
     static Path certificates;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final List<TestProcess> programs = new ArrayList<>();
 
@@ -63,25 +63,25 @@ class SkepdTest {
                 .isEqualTo(BuildVersion.CURRENT.version());
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socketPath())))
                 .isEqualTo("rw-rw----");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("data"))))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("data"))))
                 .isEqualTo("rwx------");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("exec"))))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("exec"))))
                 .isEqualTo("rwx--x--x");
-        assertThat(folder.resolve("pid")).hasContent(Long.toString(skepd.pid()));
+        assertThat(directory.resolve("pid")).hasContent(Long.toString(skepd.pid()));
 
         skepd.signal("TERM");
 
         assertThat(skepd.exitCode()).isZero();
         skepd.await("msg=\"stopped\"");
         assertThat(socketPath()).doesNotExist();
-        assertThat(folder.resolve("pid")).doesNotExist();
+        assertThat(directory.resolve("pid")).doesNotExist();
     }
 
     /** The machine that is called has no docker command but the one of packaging. */
     @Test
     void isReachableOverSsh() throws Exception {
         ready(start(host(socket())));
-        Path ssh = folder.resolve("ssh");
+        Path ssh = directory.resolve("ssh");
         Files.writeString(ssh, """
                 #!/bin/sh
                 until [ "$1" = board ]; do shift; done
@@ -92,7 +92,7 @@ class SkepdTest {
 
         TestProcess docker = started(List.of(
                 "env",
-                "PATH=" + folder + ":" + System.getenv("PATH"),
+                "PATH=" + directory + ":" + System.getenv("PATH"),
                 "docker",
                 "--host=ssh://board" + socketPath(),
                 "version",
@@ -183,7 +183,7 @@ class SkepdTest {
 
     @Test
     void reloadsCertificatesWithoutClosingConnections() throws Exception {
-        TestCertificates authority = new TestCertificates(folder.resolve("authority"));
+        TestCertificates authority = new TestCertificates(directory.resolve("authority"));
         Path server = authority.server("server", 2);
         Path client = authority.client("client", 2);
         int port = freePort();
@@ -205,7 +205,7 @@ class SkepdTest {
         assertThat(dockerTls(port, client).exitCode()).isZero();
 
         // Whoever has the old CA's certificates is out once the files are replaced.
-        TestCertificates next = new TestCertificates(folder.resolve("next"));
+        TestCertificates next = new TestCertificates(directory.resolve("next"));
         Path nextServer = next.server("server", 2);
         for (String file : List.of("ca.pem", "key.pem", "cert.pem")) {
             Files.copy(nextServer.resolve(file), server.resolve(file), StandardCopyOption.REPLACE_EXISTING);
@@ -234,7 +234,7 @@ class SkepdTest {
 
     @Test
     void sighupReloadsOnlyReloadableKeys() throws Exception {
-        Path file = Files.writeString(folder.resolve("daemon.json"), "{\"labels\": [\"zone=a\"]}");
+        Path file = Files.writeString(directory.resolve("daemon.json"), "{\"labels\": [\"zone=a\"]}");
         TestProcess skepd = ready(start(host(socket()), "--config-file=" + file));
         assertThat(docker(socket(), "info", "--format", "{{.Labels}} {{.Debug}}"))
                 .isEqualTo("[zone=a] false");
@@ -259,7 +259,7 @@ class SkepdTest {
     void mergesHostsFromFileFlagsAndSystemd() throws Exception {
         int port = freePort();
         Path server = certificates.resolve("ours/server");
-        Path file = Files.writeString(folder.resolve("daemon.json"), """
+        Path file = Files.writeString(directory.resolve("daemon.json"), """
                 {"hosts":["tcp://0.0.0.0:%d","fd://"],"tlsverify":true,"tlscacert":"%s","tlskey":"%s","tlscert":"%s"}
                 """.formatted(
                         port, server.resolve("ca.pem"), server.resolve("key.pem"), server.resolve("cert.pem")));
@@ -316,25 +316,27 @@ class SkepdTest {
     void twoDaemonsCannotShareADataRootNorAPidFile() throws Exception {
         TestProcess first = ready(start(host(socket())));
 
-        TestProcess second = start(host("unix://" + folder.resolve("second.sock")));
+        TestProcess second = start(host("unix://" + directory.resolve("second.sock")));
         assertThat(second.exitCode()).isEqualTo(1);
         assertThat(second.lines())
                 .last()
                 .asString()
-                .startsWith("skepd: data-root " + folder.resolve("data") + " is in use by another skepd (pid "
+                .startsWith("skepd: data-root " + directory.resolve("data") + " is in use by another skepd (pid "
                         + first.pid() + ")");
 
         TestProcess third =
-                start(host("unix://" + folder.resolve("third.sock")), "--data-root=" + folder.resolve("third"));
+                start(host("unix://" + directory.resolve("third.sock")), "--data-root=" + directory.resolve("third"));
         assertThat(third.exitCode()).isEqualTo(1);
         assertThat(third.lines())
                 .last()
                 .asString()
-                .startsWith(
-                        "skepd: pidfile " + folder.resolve("pid") + " belongs to a running skepd (pid " + first.pid());
+                .startsWith("skepd: pidfile " + directory.resolve("pid") + " belongs to a running skepd (pid "
+                        + first.pid());
 
         TestProcess fourth = start(
-                host(socket()), "--data-root=" + folder.resolve("fourth"), "--pidfile=" + folder.resolve("fourth.pid"));
+                host(socket()),
+                "--data-root=" + directory.resolve("fourth"),
+                "--pidfile=" + directory.resolve("fourth.pid"));
         assertThat(fourth.exitCode()).isEqualTo(1);
         assertThat(fourth.lines()).last().asString().contains("socket is in use by another process");
         assertThat(first.isAlive()).isTrue();
@@ -350,12 +352,12 @@ class SkepdTest {
         assertThat(socketPath()).exists();
         // The number of a process that lives but is no daemon, as after a reboot.
         Files.writeString(
-                folder.resolve("pid"), Long.toString(ProcessHandle.current().pid()));
+                directory.resolve("pid"), Long.toString(ProcessHandle.current().pid()));
 
         TestProcess second = ready(start(host(socket())));
         assertThat(docker(socket(), "version", "--format", "{{.Server.Version}}"))
                 .isNotEmpty();
-        assertThat(folder.resolve("pid")).hasContent(Long.toString(second.pid()));
+        assertThat(directory.resolve("pid")).hasContent(Long.toString(second.pid()));
     }
 
     @ParameterizedTest
@@ -375,12 +377,12 @@ class SkepdTest {
         all.addAll(List.of(flags.split(" +", -1)));
         TestProcess skepd = start(all.toArray(new String[0]));
         assertThat(skepd.exitCode()).isEqualTo(exitCode);
-        assertThat(skepd.lines()).containsExactly(message.replace("FOLDER", folder.toString()));
+        assertThat(skepd.lines()).containsExactly(message.replace("FOLDER", directory.toString()));
     }
 
     @Test
     void validateExplainsAndStartsNothing() throws Exception {
-        Path file = Files.writeString(folder.resolve("daemon.json"), "{\"tlsverify\": true}");
+        Path file = Files.writeString(directory.resolve("daemon.json"), "{\"tlsverify\": true}");
         List<String> flags = new ArrayList<>(List.of(
                 "--validate",
                 "--config-file=" + file,
@@ -402,7 +404,7 @@ class SkepdTest {
                 .containsPattern("tlskey +/no/key\\.pem +flag --tlskey")
                 .contains("skepd: TLS: /no/key.pem does not exist")
                 .doesNotContain("configuration OK");
-        assertThat(folder.resolve("data")).doesNotExist();
+        assertThat(directory.resolve("data")).doesNotExist();
     }
 
     @Test
@@ -470,12 +472,12 @@ class SkepdTest {
 
     /** Starts skepd with folders of this test. */
     private TestProcess start(String... flags) throws IOException {
-        Path empty = folder.resolve("empty.json");
+        Path empty = directory.resolve("empty.json");
         Files.writeString(empty, "{}");
         List<String> all = new ArrayList<>(List.of(
-                "--data-root=" + folder.resolve("data"),
-                "--exec-root=" + folder.resolve("exec"),
-                "--pidfile=" + folder.resolve("pid"),
+                "--data-root=" + directory.resolve("data"),
+                "--exec-root=" + directory.resolve("exec"),
+                "--pidfile=" + directory.resolve("pid"),
                 "--engine=none",
                 "--config-file=" + empty));
         all.addAll(List.of(flags));
@@ -492,11 +494,11 @@ class SkepdTest {
     private List<String> activation(String listen, String... flags) throws IOException {
         List<String> command = new ArrayList<>(List.of("systemd-socket-activate", "--listen=" + listen));
         List<String> all = new ArrayList<>(List.of(
-                "--data-root=" + folder.resolve("data"),
-                "--exec-root=" + folder.resolve("exec"),
-                "--pidfile=" + folder.resolve("pid"),
+                "--data-root=" + directory.resolve("data"),
+                "--exec-root=" + directory.resolve("exec"),
+                "--pidfile=" + directory.resolve("pid"),
                 "--engine=none",
-                "--config-file=" + Files.writeString(folder.resolve("empty.json"), "{}")));
+                "--config-file=" + Files.writeString(directory.resolve("empty.json"), "{}")));
         all.addAll(List.of(flags));
         command.addAll(TestProcess.skepd(all.toArray(new String[0])));
         return command;
@@ -542,7 +544,7 @@ class SkepdTest {
     }
 
     private Path socketPath() {
-        return folder.resolve("s.sock");
+        return directory.resolve("s.sock");
     }
 
     private String socket() {

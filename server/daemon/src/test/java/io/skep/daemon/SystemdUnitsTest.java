@@ -17,7 +17,7 @@ class SystemdUnitsTest {
     private static final Path UNITS = Path.of("../../packaging/systemd");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void unitsPassSystemdVerification() throws Exception {
@@ -25,10 +25,10 @@ class SystemdUnitsTest {
         Path program = Path.of("../../bin/skepd").toRealPath();
         for (String unit : List.of("skepd.service", "skepd.socket")) {
             String text = Files.readString(UNITS.resolve(unit)).replace("/usr/bin/skepd", program.toString());
-            Files.writeString(folder.resolve(unit), text);
+            Files.writeString(directory.resolve(unit), text);
         }
         assertNothingWrong();
-        Path more = Files.createDirectory(folder.resolve("skepd.socket.d")).resolve("beside-docker.conf");
+        Path more = Files.createDirectory(directory.resolve("skepd.socket.d")).resolve("beside-docker.conf");
         Files.copy(UNITS.resolve("beside-docker.conf"), more);
         assertNothingWrong();
     }
@@ -37,8 +37,8 @@ class SystemdUnitsTest {
         TestProcess verdict = TestProcess.run(
                 "systemd-analyze",
                 "verify",
-                folder.resolve("skepd.service").toString(),
-                folder.resolve("skepd.socket").toString());
+                directory.resolve("skepd.service").toString(),
+                directory.resolve("skepd.socket").toString());
         assertThat(verdict.exitCode()).as(verdict.output()).isZero();
         assertThat(verdict.lines()).noneMatch(line -> line.contains("skepd."));
     }

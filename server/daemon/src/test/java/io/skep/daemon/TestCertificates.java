@@ -9,11 +9,11 @@ import java.nio.file.StandardCopyOption;
 
 /** Creates certificates with openssl as Docker's documentation describes, one directory per owner. */
 final class TestCertificates {
-    private final Path folder;
+    private final Path directory;
 
     /** Makes a CA. */
-    TestCertificates(Path folder) throws IOException, InterruptedException {
-        this.folder = Files.createDirectories(folder);
+    TestCertificates(Path directory) throws IOException, InterruptedException {
+        this.directory = Files.createDirectories(directory);
         openssl(
                 "req",
                 "-x509",
@@ -23,7 +23,7 @@ final class TestCertificates {
                 "-days",
                 "3",
                 "-subj",
-                "/CN=ca of " + folder.getFileName(),
+                "/CN=ca of " + directory.getFileName(),
                 "-keyout",
                 "ca-key.pem",
                 "-out",
@@ -42,18 +42,18 @@ final class TestCertificates {
 
     /** Returns a folder with nothing but the CA, for a client without certificate. */
     Path stranger() throws IOException {
-        Path owner = Files.createDirectories(folder.resolve("stranger"));
-        Files.copy(folder.resolve("ca.pem"), owner.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
+        Path owner = Files.createDirectories(directory.resolve("stranger"));
+        Files.copy(directory.resolve("ca.pem"), owner.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
         return owner;
     }
 
     Path ca() {
-        return folder.resolve("ca.pem");
+        return directory.resolve("ca.pem");
     }
 
     private Path issue(String name, int days, String extensions) throws IOException, InterruptedException {
-        Path owner = Files.createDirectories(folder.resolve(name));
-        Files.writeString(folder.resolve("extensions"), extensions);
+        Path owner = Files.createDirectories(directory.resolve(name));
+        Files.writeString(directory.resolve("extensions"), extensions);
         openssl(
                 "req",
                 "-new",
@@ -82,7 +82,7 @@ final class TestCertificates {
                 "extensions",
                 "-out",
                 name + "/cert.pem");
-        Files.copy(folder.resolve("ca.pem"), owner.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(directory.resolve("ca.pem"), owner.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
         return owner;
     }
 
@@ -91,7 +91,7 @@ final class TestCertificates {
         command[0] = "openssl";
         System.arraycopy(arguments, 0, command, 1, arguments.length);
         Process process = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
         process.getOutputStream().close();

@@ -32,7 +32,7 @@ final class DockerRegistryRelay implements AutoCloseable {
     private static final Duration REFRESH_PERIOD = Duration.ofSeconds(5);
 
     private final Path dataRoot;
-    private final SwarmDirectory folder;
+    private final SwarmDirectory directory;
     private final NodeSettings settings;
     private final ClusterRegistryClient client;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
@@ -42,7 +42,7 @@ final class DockerRegistryRelay implements AutoCloseable {
     /** @param dataRoot of the Docker Engine */
     DockerRegistryRelay(Path dataRoot, NodeSettings settings) {
         this.dataRoot = dataRoot;
-        this.folder = new SwarmDirectory(dataRoot);
+        this.directory = new SwarmDirectory(dataRoot);
         this.settings = settings;
         this.client = new ClusterRegistryClient(this::managers, this::open);
         var _ = timer.scheduleWithFixedDelay(this::refresh, 0, REFRESH_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
@@ -53,7 +53,7 @@ final class DockerRegistryRelay implements AutoCloseable {
     }
 
     private List<Peer> managers() throws IOException {
-        List<Peer> managers = folder.managers();
+        List<Peer> managers = directory.managers();
         if (managers.isEmpty()) {
             throw new IOException(
                     "it is not part of a swarm; join it to one, or set registry-for-docker to the correct data-root");
@@ -63,7 +63,8 @@ final class DockerRegistryRelay implements AutoCloseable {
 
     private ManagerTransport.Connection open(String address) throws IOException {
         try {
-            if (!(folder.credentials().load(null) instanceof NodeCredentialStore.Stored.Ready(NodeCredentials node))) {
+            if (!(directory.credentials().load(null)
+                    instanceof NodeCredentialStore.Stored.Ready(NodeCredentials node))) {
                 throw new IOException("it has no node certificate");
             }
             return new ManagerChannels(settings.version(), "", settings.clock())

@@ -102,7 +102,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private final NodeSettings settings;
-    private final SwarmDirectory folder;
+    private final SwarmDirectory directory;
     private final AccessRulesFile rules;
     private final @Nullable DockerRegistryRelay dockerRelay;
     private final ManagerFileTrees fileTrees;
@@ -112,10 +112,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     public NodeRunner(NodeSettings settings) {
         this.settings = settings;
-        this.folder = new SwarmDirectory(settings.dataRoot());
+        this.directory = new SwarmDirectory(settings.dataRoot());
         this.rules = new AccessRulesFile(settings.dataRoot().resolve("access"));
         this.fileTrees = new ManagerFileTrees(
-                new FileTreeStore(folder.fileTrees(), new SteadyClock(settings.clock())),
+                new FileTreeStore(directory.fileTrees(), new SteadyClock(settings.clock())),
                 new FileTreePeers(() -> status().nodeId(), this::cluster));
         this.dockerRelay = settings.dockerDataRoot()
                 .map(root -> new DockerRegistryRelay(root, settings))
@@ -126,7 +126,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     public void start() {
         commands.lock();
         try {
-            switch (folder.credentials().load(null)) {
+            switch (directory.credentials().load(null)) {
                 case Stored.Absent nothing -> phase = new Phase.Inactive("");
                 case Stored.Locked locked -> {
                     LOG.warn(SwarmErrors.lockedText());
@@ -144,7 +144,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private void resume(NodeCredentials credentials, @Nullable UnlockKey unlockKey)
             throws IOException, CredentialException {
-        Setup setup = folder.setup()
+        Setup setup = directory
+                .setup()
                 .orElseThrow(() -> new IOException("skep-state.json is missing from the swarm directory; restore it,"
                         + " or leave the swarm with --force and join again"));
         KnownManagers known = new KnownManagers(random);
@@ -155,7 +156,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             known.observe(Peer.newBuilder().setAddr(hint).build(), KnownManagers.WEIGHT_GOOD);
         }
         RunningNode node =
-                new RunningNode(this, settings, folder, rules, live(credentials, unlockKey), known, setup, true);
+                new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, setup, true);
         phase = new Phase.Active(node);
         // Calls that come now wait for the other managers instead of hearing that this is none.
         node.resumeManager();
@@ -165,7 +166,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     /** The list is only a cache: a manager has the others in its log, and a worker searches for them by name. */
     private List<Peer> storedManagers() {
         try {
-            return folder.managers();
+            return directory.managers();
         } catch (IOException e) {
             LOG.warn("swarm: ignoring the stored manager addresses: {}", e.getMessage());
             return List.of();
@@ -177,7 +178,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 .map(root -> root.getNotBefore().toInstant())
                 .min(Comparator.naturalOrder())
                 .ifPresent(settings.clock()::notBefore);
-        return new LiveCredentials(folder.credentials(), credentials, unlockKey, settings.clock());
+        return new LiveCredentials(directory.credentials(), credentials, unlockKey, settings.clock());
     }
 
     @Override
@@ -358,11 +359,11 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         RunningNode node = null;
         boolean done = false;
         try {
-            folder.delete();
+            directory.delete();
             settings.clock().reset();
             FirstManager first = factory.create();
-            folder.credentials().save(first.credentials(), first.unlockKey());
-            folder.saveSetup(setup);
+            directory.credentials().save(first.credentials(), first.unlockKey());
+            directory.saveSetup(setup);
             KnownManagers known = new KnownManagers(random);
             known.observe(
                     Peer.newBuilder()
@@ -371,7 +372,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
             node = new RunningNode(
-                    this, settings, folder, rules, live(first.credentials(), first.unlockKey()), known, setup, false);
+                    this,
+                    settings,
+                    directory,
+                    rules,
+                    live(first.credentials(), first.unlockKey()),
+                    known,
+                    setup,
+                    false);
             first.starter().start(node);
             if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
                 throw new SwarmException(
@@ -426,7 +434,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     /** Makes this manager the only one of its cluster, with all the state that it has. */
     private String forceNewCluster(RunningNode before, InitRequest request) {
         try {
-            Setup setup = folder.setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
+            Setup setup = directory.setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
             SwarmAddresses addresses = SwarmAddresses.ofHost();
             HostPort listen = addresses.listen(
                     request.listenAddress().isEmpty() ? setup.listenAddress() : request.listenAddress());
@@ -436,7 +444,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     listen);
             UnlockKey unlockKey = before.unlockKey();
             before.close();
-            NodeCredentials credentials = switch (folder.credentials().load(unlockKey)) {
+            NodeCredentials credentials = switch (directory.credentials().load(unlockKey)) {
                 case Stored.Ready ready -> ready.credentials();
                 case Stored.Absent nothing -> throw new IOException("the node certificate is missing");
                 case Stored.Locked locked -> throw new IOException("the node key is locked");
@@ -447,7 +455,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     SwarmAddresses.isLocal(advertise.host()),
                     setup.dataPathAddress(),
                     true);
-            folder.saveSetup(next);
+            directory.saveSetup(next);
             KnownManagers known = new KnownManagers(random);
             known.observe(
                     Peer.newBuilder()
@@ -456,7 +464,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                             .build(),
                     KnownManagers.WEIGHT_GOOD);
             RunningNode node =
-                    new RunningNode(this, settings, folder, rules, live(credentials, unlockKey), known, next, false);
+                    new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, next, false);
             phase = new Phase.Active(node);
             try {
                 node.startManager(new Start.ForceNewCluster());
@@ -515,7 +523,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     .dataPath(request.dataPathAddress())
                     .map(InetAddress::getHostAddress)
                     .orElse("");
-            folder.delete();
+            directory.delete();
             settings.clock().reset();
             phase = new Phase.Joining(attempt);
             attempt.thread = Thread.ofVirtual()
@@ -580,15 +588,15 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     Kind.INVALID,
                     SwarmErrors.managedByDocker(credentials.identity().nodeId()));
         }
-        folder.credentials().save(credentials, enrolled.unlockKey());
+        directory.credentials().save(credentials, enrolled.unlockKey());
         Setup setup = new Setup(
                 listen.toString(), advertise.toString(), SwarmAddresses.isLocal(advertise.host()), dataPath, false);
-        folder.saveSetup(setup);
+        directory.saveSetup(setup);
         KnownManagers known = new KnownManagers(random);
         known.observe(Peer.newBuilder().setAddr(SwarmAddresses.withPort(remote)).build(), KnownManagers.WEIGHT_GOOD);
-        folder.saveManagers(known.all());
+        directory.saveManagers(known.all());
         RunningNode node = new RunningNode(
-                this, settings, folder, rules, live(credentials, enrolled.unlockKey()), known, setup, false);
+                this, settings, directory, rules, live(credentials, enrolled.unlockKey()), known, setup, false);
         if (!node.isManager()) {
             node.run();
             return node;
@@ -623,7 +631,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private void deleteState() {
         try {
-            folder.delete();
+            directory.delete();
         } catch (IOException e) {
             LOG.warn("swarm: failed to remove the swarm state: {}", e.getMessage());
         }
@@ -653,7 +661,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 }
             }
             removeTasks();
-            folder.delete();
+            directory.delete();
             phase = new Phase.Inactive("");
         } catch (IOException e) {
             throw new SwarmException(Kind.INTERNAL, "failed to remove the swarm state: " + e.getMessage());
@@ -721,7 +729,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 throw SwarmErrors.notLocked();
             }
             UnlockKey parsed = UnlockKey.parse(key);
-            NodeCredentialStore store = folder.credentials();
+            NodeCredentialStore store = directory.credentials();
             switch (store.load(parsed)) {
                 case Stored.Ready ready -> resume(ready.credentials(), parsed);
                 case Stored.Locked locked -> throw SwarmErrors.wrongUnlockKey();

@@ -101,7 +101,7 @@ final class RunningNode implements AutoCloseable {
     private final NodeSettings settings;
     private final ClusterRegistryClient registry;
     private final RemoteFileTrees remoteFileTrees;
-    private final SwarmDirectory folder;
+    private final SwarmDirectory directory;
     private final AccessRulesFile rules;
     private final LiveCredentials credentials;
     private final KnownManagers known;
@@ -147,14 +147,14 @@ final class RunningNode implements AutoCloseable {
     RunningNode(
             SwarmNode self,
             NodeSettings settings,
-            SwarmDirectory folder,
+            SwarmDirectory directory,
             AccessRulesFile rules,
             LiveCredentials credentials,
             KnownManagers known,
             Setup setup,
             boolean resumed)
             throws IOException {
-        this.tasks = settings.executor() == null ? null : new FileTaskStore(folder.tasks());
+        this.tasks = settings.executor() == null ? null : new FileTaskStore(directory.tasks());
         this.self = self;
         this.settings = settings;
         this.registry = new ClusterRegistryClient(
@@ -167,14 +167,14 @@ final class RunningNode implements AutoCloseable {
                 address -> new ManagerChannels(settings.version(), "", settings.clock())
                         .transport(credentials.tls())
                         .openBulk(address));
-        this.folder = folder;
+        this.directory = directory;
         this.rules = rules;
         this.credentials = credentials;
         this.known = known;
         this.setup = setup;
-        this.backups = new ManagerBackups(settings, credentials, folder.raft());
+        this.backups = new ManagerBackups(settings, credentials, directory.raft());
         this.health = new NodeHealth(settings.conditions());
-        this.managerNames = folder.managerNames();
+        this.managerNames = directory.managerNames();
         this.follower = new AddressFollower(
                 settings.advertiseAddress(), settings.defaultAdvertiseAddress(), SwarmAddresses::isLocal);
         this.location = resumed
@@ -206,7 +206,7 @@ final class RunningNode implements AutoCloseable {
                 credentials.tls(),
                 at.listen().socketAddress(),
                 at.advertise().toString(),
-                folder.raft(),
+                directory.raft(),
                 new RaftKeys(credentials),
                 start));
         managerLocation = at;
@@ -225,7 +225,8 @@ final class RunningNode implements AutoCloseable {
     void startManagerWith(ClusterState state) throws IOException, CredentialException {
         credentials.change(current -> RaftKeys.withNewKey(current, random));
         StateExport.seed(
-                new RaftSettings(nodeId(), location.advertise().toString(), folder.raft(), new RaftKeys(credentials)),
+                new RaftSettings(
+                        nodeId(), location.advertise().toString(), directory.raft(), new RaftKeys(credentials)),
                 state);
         startManager(new Start.ForceNewCluster());
     }
@@ -790,7 +791,7 @@ final class RunningNode implements AutoCloseable {
 
     private synchronized void saveSetup(boolean managerJoined) throws IOException {
         setup = location.setup().withManagerJoined(managerJoined);
-        folder.saveSetup(setup);
+        directory.saveSetup(setup);
     }
 
     /**
@@ -972,7 +973,7 @@ final class RunningNode implements AutoCloseable {
                 .acceptsManagers(others.getFirst(), credentials.current())) {
             throw new IOException(SwarmErrors.managedByDocker(nodeId()));
         }
-        folder.deleteRaft();
+        directory.deleteRaft();
         startManager(new Start.Join(others));
     }
 
@@ -994,7 +995,7 @@ final class RunningNode implements AutoCloseable {
         managerReady = false;
         now.close();
         saveSetup(false);
-        folder.deleteRaft();
+        directory.deleteRaft();
         credentials.change(RaftKeys::withoutKeys);
         credentials.lockWith(null, 0);
         error = "";
@@ -1036,7 +1037,7 @@ final class RunningNode implements AutoCloseable {
             return;
         }
         try {
-            folder.saveManagers(now);
+            directory.saveManagers(now);
             savedManagers = now;
         } catch (IOException e) {
             LOG.warn("swarm: failed to store the manager addresses: {}", e.getMessage());
@@ -1051,7 +1052,7 @@ final class RunningNode implements AutoCloseable {
         }
         managerNames = names;
         try {
-            folder.saveManagerNames(names);
+            directory.saveManagerNames(names);
         } catch (IOException e) {
             LOG.warn("swarm: failed to store the manager host names: {}", e.getMessage());
         }

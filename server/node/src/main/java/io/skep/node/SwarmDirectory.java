@@ -25,7 +25,7 @@ final class SwarmDirectory {
     private static final JsonStream JSON =
             JsonStream.builder().serializeNulls(true).serializeEmpty(true).build();
 
-    private final Path folder;
+    private final Path directory;
 
     /**
      * The addresses and membership state that a node persists.
@@ -86,20 +86,20 @@ final class SwarmDirectory {
     }
 
     SwarmDirectory(Path dataRoot) {
-        this.folder = dataRoot.resolve("swarm");
+        this.directory = dataRoot.resolve("swarm");
     }
 
     NodeCredentialStore credentials() {
-        return new NodeCredentialStore(folder.resolve("certificates"));
+        return new NodeCredentialStore(directory.resolve("certificates"));
     }
 
     Path raft() {
-        return folder.resolve("raft");
+        return directory.resolve("raft");
     }
 
     /** Returns where the tasks of this node are kept. */
     Path tasks() {
-        return folder.resolve("worker");
+        return directory.resolve("worker");
     }
 
     /** Returns the managers known when the node last ran. */
@@ -179,12 +179,12 @@ final class SwarmDirectory {
     }
 
     Path fileTrees() {
-        return folder.resolve("files");
+        return directory.resolve("files");
     }
 
     /** Removes everything. */
     void delete() throws IOException {
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 
     private Optional<JsonView> readJson(String name, Class<?> type) throws IOException {
@@ -199,20 +199,20 @@ final class SwarmDirectory {
             }
             return Optional.of(json);
         } catch (IOException e) {
-            throw new IOException(folder.resolve(name) + " is corrupt: " + e.getMessage(), e);
+            throw new IOException(directory.resolve(name) + " is corrupt: " + e.getMessage(), e);
         }
     }
 
     private Optional<byte[]> read(String name) throws IOException {
         try {
-            return Optional.of(Files.readAllBytes(folder.resolve(name)));
+            return Optional.of(Files.readAllBytes(directory.resolve(name)));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
     }
 
     private void write(String name, byte[] text) throws IOException {
-        Files.createDirectories(folder);
-        PrivateFiles.write(folder.resolve(name), text, PrivateFiles.Readers.EVERYONE);
+        Files.createDirectories(directory);
+        PrivateFiles.write(directory.resolve(name), text, PrivateFiles.Readers.EVERYONE);
     }
 }

@@ -18,9 +18,9 @@ class SwarmDirectoryTest {
 
     @Test
     void isEmptyInitially() throws IOException {
-        SwarmDirectory folder = new SwarmDirectory(root);
-        assertThat(folder.setup()).isEmpty();
-        assertThat(folder.managers()).isEmpty();
+        SwarmDirectory directory = new SwarmDirectory(root);
+        assertThat(directory.setup()).isEmpty();
+        assertThat(directory.managers()).isEmpty();
     }
 
     @Test
@@ -50,11 +50,11 @@ class SwarmDirectoryTest {
 
     @Test
     void deleteRemovesEverything() throws IOException {
-        SwarmDirectory folder = new SwarmDirectory(root);
-        folder.saveManagers(List.of());
-        Files.createDirectories(folder.raft().resolve("log"));
-        Files.writeString(folder.raft().resolve("log/1"), "x");
-        folder.delete();
+        SwarmDirectory directory = new SwarmDirectory(root);
+        directory.saveManagers(List.of());
+        Files.createDirectories(directory.raft().resolve("log"));
+        Files.writeString(directory.raft().resolve("log/1"), "x");
+        directory.delete();
         assertThat(root).isEmptyDirectory();
     }
 }

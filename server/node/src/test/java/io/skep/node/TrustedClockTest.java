@@ -22,7 +22,7 @@ class TrustedClockTest {
     private final NodeConditions conditions = new NodeConditions(InstantSource.system());
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Instant system = START;
     private long nanos;
@@ -31,7 +31,7 @@ class TrustedClockTest {
     private TrustedClock boot(Instant time) {
         system = time;
         TrustedClock clock = new TrustedClock(
-                folder.resolve("clock"),
+                directory.resolve("clock"),
                 conditions,
                 () -> system,
                 () -> nanos,
@@ -108,7 +108,7 @@ class TrustedClockTest {
 
     @Test
     void withoutAUsableFileTheRootCertificateIsTheFloor() throws IOException {
-        Files.writeString(folder.resolve("clock"), "\0\0\0");
+        Files.writeString(directory.resolve("clock"), "\0\0\0");
         TrustedClock clock = boot(Instant.EPOCH);
         assertThat(clock.instant()).isAfter(Instant.parse("2025-01-01T00:00:00Z"));
 

@@ -90,9 +90,9 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
      * Makes an executor.
      *
      * @param node what tasks may learn of the node
-     * @param filesFolder a folder for the secrets and configs of tasks alone, in memory if possible
+     * @param filesDirectory a folder for the secrets and configs of tasks alone, in memory if possible
      */
-    public EngineExecutor(Engine engine, Supplier<TaskNode> node, Path filesFolder) {
+    public EngineExecutor(Engine engine, Supplier<TaskNode> node, Path filesDirectory) {
         this(
                 engine::containers,
                 engine::networks,
@@ -113,7 +113,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine.devices(),
                 engine::setImagePeers,
                 node,
-                filesFolder);
+                filesDirectory);
     }
 
     /** What Docker does: the newest image of that name, but a digest that is here is what it is. */
@@ -144,7 +144,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             DeviceMonitor devices,
             Consumer<ImagePeers> peers,
             Supplier<TaskNode> node,
-            Path filesFolder) {
+            Path filesDirectory) {
         this.containers = containers;
         this.networks = new TaskNetworks(networks, containers);
         this.attachments = new ContainerAttachments(containers);
@@ -159,7 +159,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.devices = devices;
         this.peers = peers;
         this.node = node;
-        this.files = new TaskFiles(filesFolder);
+        this.files = new TaskFiles(filesDirectory);
         this.subscription = events.listen(this::onEvent);
     }
 

@@ -62,9 +62,9 @@ class ClusterImagesTest {
                     .hasSize(1);
             assertThat(fetched()).hasSizeLessThanOrEqualTo(3);
 
-            Path folder = Files.createDirectories(lab.state().resolve("context"));
-            Files.writeString(folder.resolve("Dockerfile"), "FROM " + image + "\nRUN echo made here >/word\n");
-            manager.docker("build", "-t", "built", folder.toString()).expect();
+            Path directory = Files.createDirectories(lab.state().resolve("context"));
+            Files.writeString(directory.resolve("Dockerfile"), "FROM " + image + "\nRUN echo made here >/word\n");
+            manager.docker("build", "-t", "built", directory.toString()).expect();
             create(manager, "built", "built");
             swarm.awaitRunning(manager, "built", 3);
             assertThat(manager.docker("service", "logs", "--raw", "built").lines())
@@ -156,9 +156,9 @@ class ClusterImagesTest {
         lab.installBuildx();
         assertThat(manager.docker("buildx", "inspect").expect())
                 .containsPattern("Platforms: +linux/amd64, .*linux/arm64");
-        Path folder = Files.createDirectories(lab.state().resolve("platforms"));
-        Files.writeString(folder.resolve("word"), "honey\n");
-        Files.writeString(folder.resolve("Dockerfile"), """
+        Path directory = Files.createDirectories(lab.state().resolve("platforms"));
+        Files.writeString(directory.resolve("word"), "honey\n");
+        Files.writeString(directory.resolve("Dockerfile"), """
                 FROM --platform=linux/amd64 %s/bb:1 AS programs
                 FROM scratch AS base
                 COPY --from=programs / /
@@ -174,10 +174,10 @@ class ClusterImagesTest {
             "build",
             "--progress=plain",
             "--platform=linux/amd64,linux/arm64",
-            "--secret=id=word,src=" + folder.resolve("word"),
+            "--secret=id=word,src=" + directory.resolve("word"),
             "--tag=" + image,
             "--push",
-            folder.toString()
+            directory.toString()
         };
 
         Shell.Result built = manager.docker(build);

@@ -51,14 +51,15 @@ final class DataCampaign {
         List<String> findings = new ArrayList<>();
         for (int managers : phases) {
             log("seed " + seed + ", managers: " + managers);
-            Path folder = Files.createDirectories(Path.of(arguments[2], "managers-" + managers));
+            Path directory = Files.createDirectories(Path.of(arguments[2], "managers-" + managers));
             try (Lab lab = new Lab("dataf")) {
                 LedgerCluster cluster = LedgerCluster.form(lab, managers);
                 try (LedgerClient client = new LedgerClient(lab.hosts())) {
                     findings.addAll(new DataCampaign(cluster, client, new Random(seed * 4 + managers)).run(each));
                 }
                 for (LabHost host : lab.hosts()) {
-                    Files.copy(host.log(), folder.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
+                    Files.copy(
+                            host.log(), directory.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
                 }
             }
         }

@@ -29,13 +29,13 @@ class InstallTest {
             """;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     @BeforeAll
     static void buildPackages() {
-        assertThat(shell(HOME + "/bin/package --fast --with-java --deb " + folder + "/skep.tar.gz")
+        assertThat(shell(HOME + "/bin/package --fast --with-java --deb " + directory + "/skep.tar.gz")
                         .lines())
-                .containsExactly(folder + "/skep.tar.gz", folder + "/" + ARCHIVE, folder + "/" + PACKAGE);
+                .containsExactly(directory + "/skep.tar.gz", directory + "/" + ARCHIVE, directory + "/" + PACKAGE);
         assertThat(shell("sha256sum --check SHA256SUMS").lines())
                 .containsExactlyInAnyOrder("skep.tar.gz: OK", ARCHIVE + ": OK", PACKAGE + ": OK");
     }
@@ -44,7 +44,7 @@ class InstallTest {
     void theDebianPackageIsInstalledUsedOverSshUpgradedAndPurged() throws IOException {
         try (DebianLab lab = new DebianLab("deb")) {
             DebianHost board = lab.addBare(1).getFirst();
-            Files.copy(folder.resolve(PACKAGE), board.directory().resolve("skep.deb"));
+            Files.copy(directory.resolve(PACKAGE), board.directory().resolve("skep.deb"));
             List<String> filesBefore = board.shell(FILES).lines();
             assertThat(board.shell("SKEP_TRAIN=yes dpkg --install skep.deb 2>&1")
                             .lines())
@@ -165,18 +165,18 @@ class InstallTest {
     @Test
     void installsManagerFromArchiveWithCertificates() throws Exception {
         // It has Java inside; what follows runs with that.
-        Path archive = folder.resolve(ARCHIVE);
+        Path archive = directory.resolve(ARCHIVE);
         shell("tar -xz <" + archive);
         assertThat(shell("env -i PATH=/usr/bin:/bin bash -c '. $PWD/skep/bin/lib/common; find_jdk; echo $JAVA_HOME'"))
-                .startsWith(folder + "/skep/program/");
+                .startsWith(directory + "/skep/program/");
         int port = freePort();
-        Files.writeString(folder.resolve("hosts.txt"), "oak 127.0.0.1 oak.local\nelm 192.168.1.12\n");
+        Files.writeString(directory.resolve("hosts.txt"), "oak 127.0.0.1 oak.local\nelm 192.168.1.12\n");
         shell("skep/bin/skep certs init");
-        shell("skep/bin/skep certs fleet --port " + port + " --install-dir " + folder + "/etc/certs hosts.txt");
+        shell("skep/bin/skep certs fleet --port " + port + " --install-dir " + directory + "/etc/certs hosts.txt");
         assertThat(shell("skep/bin/skep certs show")).contains("oak.local").contains("elm");
 
         shell("install -d -m 700 etc/certs && cp skep-certs/machines/oak/*.* etc/certs/");
-        shell("cp etc/certs/daemon.json etc/daemon.json && ln -s " + folder + "/skep/bin/skepd skepd");
+        shell("cp etc/certs/daemon.json etc/daemon.json && ln -s " + directory + "/skep/bin/skepd skepd");
         shell("skep/bin/lib/train");
         // Neither an upgrade in place nor a copy, whose cache does not suit it any more, has anything to complain of.
         shell("tar -xz <" + archive + " && cp -r skep copy");
@@ -184,26 +184,26 @@ class InstallTest {
         assertThat(shell("mv skep moved && moved/bin/skepd --version 2>&1 && mv moved skep"))
                 .startsWith("Skep version ")
                 .doesNotContain("\n");
-        String places = " --config-file=etc/daemon.json --data-root=" + folder + "/data --exec-root=" + folder
-                + "/run --pidfile=" + folder + "/pid --engine=none";
+        String places = " --config-file=etc/daemon.json --data-root=" + directory + "/data --exec-root=" + directory
+                + "/run --pidfile=" + directory + "/pid --engine=none";
         assertThat(shell("./skepd --validate" + places)).contains("tcp://0.0.0.0:" + port);
 
-        Path log = folder.resolve("log");
+        Path log = directory.resolve("log");
         Process skepd = new ProcessBuilder(
                         "bash",
                         "-c",
-                        "exec systemd-socket-activate -l " + folder + "/docker.sock ./skepd -H fd://" + places)
-                .directory(folder.toFile())
+                        "exec systemd-socket-activate -l " + directory + "/docker.sock ./skepd -H fd://" + places)
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
         try {
             Await.until(
-                    "the socket in " + folder,
+                    "the socket in " + directory,
                     Duration.ofSeconds(30),
-                    () -> Files.exists(folder.resolve("docker.sock")),
+                    () -> Files.exists(directory.resolve("docker.sock")),
                     () -> "nothing");
-            shell("docker -H unix://" + folder + "/docker.sock version");
+            shell("docker -H unix://" + directory + "/docker.sock version");
             assertThat(shell("source skep-certs/machines/oak/client/env.sh"
                             + " && docker swarm init --advertise-addr 127.0.0.1 --listen-addr 127.0.0.1:" + freePort()
                             + " >&2 && docker node ls --format '{{.Status}} {{.ManagerStatus}}'"))
@@ -221,7 +221,7 @@ class InstallTest {
 
     /** Runs a line of bash in the folder, as machines without Maven would. */
     private static String shell(String line) {
-        return Shell.run(Duration.ofMinutes(5), Map.of(), List.of("bash", "-c", "cd " + folder + " && " + line))
+        return Shell.run(Duration.ofMinutes(5), Map.of(), List.of("bash", "-c", "cd " + directory + " && " + line))
                 .expect();
     }
 

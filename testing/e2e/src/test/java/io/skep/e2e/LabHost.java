@@ -14,7 +14,7 @@ final class LabHost {
 
     private final Lab lab;
     private final int number;
-    private final Path folder;
+    private final Path directory;
     private final Path socket;
     private volatile String address;
     private volatile boolean runsContainers;
@@ -22,7 +22,7 @@ final class LabHost {
     LabHost(Lab lab, int number) {
         this.lab = lab;
         this.number = number;
-        this.folder = Path.of(hosts("folder"));
+        this.directory = Path.of(hosts("folder"));
         this.socket = Path.of(hosts("socket"));
         this.address = hosts("address");
     }
@@ -45,7 +45,7 @@ final class LabHost {
     }
 
     Path directory() {
-        return folder;
+        return directory;
     }
 
     Path log() {

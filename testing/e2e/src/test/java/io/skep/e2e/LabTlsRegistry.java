@@ -19,9 +19,9 @@ final class LabTlsRegistry implements AutoCloseable {
     private final TokenRegistry registry;
 
     LabTlsRegistry(Lab lab) throws IOException, InterruptedException, GeneralSecurityException {
-        Path folder = Files.createDirectories(lab.state().resolve("tls-registry"));
-        certificate = new TestCertificate(folder, "IP:" + lab.gateway());
-        registry = TokenRegistry.withTls(folder, lab.gateway(), certificate);
+        Path directory = Files.createDirectories(lab.state().resolve("tls-registry"));
+        certificate = new TestCertificate(directory, "IP:" + lab.gateway());
+        registry = TokenRegistry.withTls(directory, lab.gateway(), certificate);
         registry.allowsAnonymousPulls = true;
     }
 

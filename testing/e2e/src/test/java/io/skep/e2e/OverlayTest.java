@@ -180,7 +180,7 @@ class OverlayTest {
     /** A daemon that is killed takes no connection with it, and the next one takes over what runs. */
     private void connectionsOutliveDaemons(LabHost first, LabHost second, LabHost guest) {
         first.docker("swarm", "update", "--dispatcher-heartbeat", "60s").expect();
-        Path folder = lab.state().resolve("talk");
+        Path directory = lab.state().resolve("talk");
         for (LabHost host : List.of(first, second)) {
             // To each task twice: by its own address, and by that of the service, which leads to one after the other.
             List<String> talk =
@@ -189,11 +189,11 @@ class OverlayTest {
             talk.addAll(Collections.nCopies(3, addresses(host, "web").first()));
             host.docker(talk.toArray(String[]::new)).expect();
             String at = host.address();
-            guest.exec("sh", "-c", TALK, folder.resolve(host.name()).toString(), "8091", at, at, at)
+            guest.exec("sh", "-c", TALK, directory.resolve(host.name()).toString(), "8091", at, at, at)
                     .expect();
         }
         for (LabHost host : List.of(second, first)) {
-            awaitTalk(List.of(first, second), folder);
+            awaitTalk(List.of(first, second), directory);
             String task = addresses(host, "tasks.web").first();
             rotateKeys(first);
             host.kill();
@@ -209,7 +209,7 @@ class OverlayTest {
                     () -> addresses(host, "tasks.web").size());
             assertThat(ask(host, task)).isNotEmpty();
         }
-        awaitTalk(List.of(first, second), folder);
+        awaitTalk(List.of(first, second), directory);
         assertThat(addresses(guest, "tasks.web")).hasSize(3);
     }
 
@@ -229,12 +229,12 @@ class OverlayTest {
         return host.docker("ps", "-q", "--filter", "name=shop_client").lines().getFirst();
     }
 
-    private static void awaitTalk(List<LabHost> hosts, Path folder) {
+    private static void awaitTalk(List<LabHost> hosts, Path directory) {
         String heard = "cd $0 && for each in *; do echo $(head -n 1 $each) $(grep -c more $each); done";
         for (LabHost host : hosts) {
             awaitMore(() -> host.docker("exec", client(host), "sh", "-c", heard, "/tmp/talk")
                     .lines());
-            String outside = folder.resolve(host.name()).toString();
+            String outside = directory.resolve(host.name()).toString();
             awaitMore(() -> Shell.run("sh", "-c", heard, outside).lines());
         }
     }

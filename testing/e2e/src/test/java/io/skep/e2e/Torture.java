@@ -33,7 +33,7 @@ final class Torture {
 
     private final Duration duration;
     private final long seed;
-    private final Path folder;
+    private final Path directory;
     private final Lab lab;
     private final ConcurrentLinkedQueue<String> findings = new ConcurrentLinkedQueue<>();
     private final LongAdder registers = new LongAdder();
@@ -42,13 +42,13 @@ final class Torture {
      * Prepares a run.
      *
      * @param lab closed by the caller
-     * @param folder where everything is kept; the history only when something is found
+     * @param directory where everything is kept; the history only when something is found
      */
-    Torture(Lab lab, Duration duration, long seed, Path folder) {
+    Torture(Lab lab, Duration duration, long seed, Path directory) {
         this.lab = lab;
         this.duration = duration;
         this.seed = seed;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /** Usage: {@code Torture SECONDS SEED FOLDER}. Ends with status 1 when something is found. */
@@ -68,8 +68,8 @@ final class Torture {
     /** Runs, prints figures, and returns what was found. */
     List<String> run() {
         try {
-            Files.createDirectories(folder);
-            Files.writeString(folder.resolve("seed"), seed + "\n");
+            Files.createDirectories(directory);
+            Files.writeString(directory.resolve("seed"), seed + "\n");
             form();
             try (PrintWriter history = writer("history");
                     PrintWriter faults = writer("faults");
@@ -77,13 +77,13 @@ final class Torture {
                 torture(history, faults, checker);
             }
             for (LabHost host : lab.hosts()) {
-                Files.copy(host.log(), folder.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
+                Files.copy(host.log(), directory.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
             }
             if (findings.isEmpty()) {
-                Files.delete(folder.resolve("history"));
+                Files.delete(directory.resolve("history"));
             }
             System.out.println(
-                    "faults and logs" + (findings.isEmpty() ? "" : " and the history") + " are in " + folder);
+                    "faults and logs" + (findings.isEmpty() ? "" : " and the history") + " are in " + directory);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -119,7 +119,7 @@ final class Torture {
     }
 
     private PrintWriter writer(String name) throws IOException {
-        return new PrintWriter(Files.newBufferedWriter(folder.resolve(name)), false);
+        return new PrintWriter(Files.newBufferedWriter(directory.resolve(name)), false);
     }
 
     private void torture(PrintWriter history, PrintWriter faults, ExecutorService checker) {
@@ -167,7 +167,7 @@ final class Torture {
 
     private void writeLines(String name, List<String> lines) {
         try {
-            Files.write(folder.resolve(name), lines);
+            Files.write(directory.resolve(name), lines);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -13,9 +13,9 @@ class TortureTest {
     @Test
     void historyIsLinearizableUnderFaults() {
         long seed = 1;
-        Path folder = Path.of(System.getProperty("skep.home"), "target/torture/" + seed);
+        Path directory = Path.of(System.getProperty("skep.home"), "target/torture/" + seed);
         try (Lab lab = new Lab("tortu")) {
-            assertThat(new Torture(lab, Duration.ofSeconds(60), seed, folder).run())
+            assertThat(new Torture(lab, Duration.ofSeconds(60), seed, directory).run())
                     .as("findings of seed %d", seed)
                     .isEmpty();
         }

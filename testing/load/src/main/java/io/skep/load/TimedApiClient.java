@@ -139,10 +139,11 @@ final class TimedApiClient implements AutoCloseable {
         }
     }
 
-    private Socket tls(Path folder) throws IOException, LoadException {
+    private Socket tls(Path directory) throws IOException, LoadException {
         try {
             TlsIdentity identity = new TlsIdentity(
-                    TlsMaterial.load(folder.resolve("ca.pem"), folder.resolve("cert.pem"), folder.resolve("key.pem")),
+                    TlsMaterial.load(
+                            directory.resolve("ca.pem"), directory.resolve("cert.pem"), directory.resolve("key.pem")),
                     InstantSource.system());
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
@@ -152,7 +153,7 @@ final class TimedApiClient implements AutoCloseable {
             return context.getSocketFactory().createSocket();
         } catch (CredentialException | GeneralSecurityException e) {
             throw new LoadException(
-                    "failed to set up TLS with the certificates in " + folder + ": " + e.getMessage(), e);
+                    "failed to set up TLS with the certificates in " + directory + ": " + e.getMessage(), e);
         }
     }
 

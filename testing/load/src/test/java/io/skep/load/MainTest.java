@@ -51,16 +51,16 @@ class MainTest {
     }
 
     @Test
-    void reportsUnreachableApi(@TempDir Path folder) {
-        Outcome outcome = runWith("--api=unix://" + folder.resolve("socket"));
+    void reportsUnreachableApi(@TempDir Path directory) {
+        Outcome outcome = runWith("--api=unix://" + directory.resolve("socket"));
 
         assertThat(outcome.code()).isEqualTo(1);
-        assertThat(outcome.err()).contains("load: failed to reach the API at unix://" + folder + "/socket:");
+        assertThat(outcome.err()).contains("load: failed to reach the API at unix://" + directory + "/socket:");
     }
 
     @Test
-    void putsResultsSideBySide(@TempDir Path folder) throws Exception {
-        Path results = folder.resolve("results");
+    void putsResultsSideBySide(@TempDir Path directory) throws Exception {
+        Path results = directory.resolve("results");
         Files.writeString(
                 results,
                 "{\"label\":\"one\",\"agents\":100,\"tasks\":1000,\"create\":{\"perSecond\":1234.5},"
@@ -76,6 +76,6 @@ class MainTest {
                         "|---|---|---|",
                         "| idle with all workers, % of a core | 1.00, 0.50 | – |",
                         "| tasks/s until all run | 1,235 | 10 |");
-        assertThat(run("table", folder.resolve("none").toString()).err()).contains("failed to read results");
+        assertThat(run("table", directory.resolve("none").toString()).err()).contains("failed to read results");
     }
 }

@@ -24,15 +24,16 @@ class ManagerProcessesTest {
     }
 
     @Test
-    void ignoresTrailingZerosOfLog(@TempDir Path folder) throws Exception {
-        Path log = folder.resolve("log");
+    void ignoresTrailingZerosOfLog(@TempDir Path directory) throws Exception {
+        Path log = directory.resolve("log");
         byte[] content = new byte[200_000];
         content[70_000] = 1;
         Files.write(log, content);
-        Files.write(folder.resolve("empty"), new byte[100]);
+        Files.write(directory.resolve("empty"), new byte[100]);
 
         assertThat(ManagerProcesses.usedBytes(log, content.length)).isEqualTo(70_001);
-        assertThat(new ManagerProcesses(List.of(), List.of(folder)).logBytes()).isEqualTo(70_001);
+        assertThat(new ManagerProcesses(List.of(), List.of(directory)).logBytes())
+                .isEqualTo(70_001);
     }
 
     @Test
@@ -44,11 +45,11 @@ class ManagerProcessesTest {
     }
 
     @Test
-    void rejectsMissingProcessOrDirectory(@TempDir Path folder) {
+    void rejectsMissingProcessOrDirectory(@TempDir Path directory) {
         assertThatThrownBy(() -> new ManagerProcesses(List.of(99_999_999L), List.of()))
                 .isInstanceOf(LoadException.class)
                 .hasMessageContaining("99999999");
-        assertThatThrownBy(() -> new ManagerProcesses(List.of(), List.of(folder.resolve("none"))))
+        assertThatThrownBy(() -> new ManagerProcesses(List.of(), List.of(directory.resolve("none"))))
                 .isInstanceOf(LoadException.class)
                 .hasMessageContaining("does not exist");
     }

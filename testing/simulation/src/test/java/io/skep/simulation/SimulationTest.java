@@ -28,9 +28,9 @@ class SimulationTest {
     private static final int SEEDS = 48;
 
     static Stream<Path> plans() throws IOException, URISyntaxException {
-        Path folder = Path.of(Objects.requireNonNull(SimulationTest.class.getResource("/plans"))
+        Path directory = Path.of(Objects.requireNonNull(SimulationTest.class.getResource("/plans"))
                 .toURI());
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList().stream();
         }
     }

@@ -480,8 +480,8 @@ public final class CertificateDirectory {
 
     private List<String> namesIn(String kind) throws IOException {
         List<String> names = new ArrayList<>();
-        try (DirectoryStream<Path> folders = Files.newDirectoryStream(directory.resolve(kind))) {
-            for (Path path : folders) {
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(directory.resolve(kind))) {
+            for (Path path : directories) {
                 String name = path.getFileName().toString();
                 if (!name.startsWith(".") && Files.isDirectory(path)) {
                     names.add(name);

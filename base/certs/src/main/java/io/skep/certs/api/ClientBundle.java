@@ -37,38 +37,38 @@ final class ClientBundle {
      *
      * @param targets at least one; the scripts point at the first
      */
-    static void write(Path folder, List<Target> targets, ByteString ca, ByteString cert, ByteString key)
+    static void write(Path directory, List<Target> targets, ByteString ca, ByteString cert, ByteString key)
             throws IOException {
-        PrivateFiles.createDirectory(folder);
-        PrivateFiles.write(folder.resolve(CA), ca.toByteArray(), PrivateFiles.Readers.EVERYONE);
-        PrivateFiles.write(folder.resolve(CERTIFICATE), cert.toByteArray(), PrivateFiles.Readers.EVERYONE);
-        PrivateFiles.write(folder.resolve(KEY), key.toByteArray(), PrivateFiles.Readers.OWNER);
+        PrivateFiles.createDirectory(directory);
+        PrivateFiles.write(directory.resolve(CA), ca.toByteArray(), PrivateFiles.Readers.EVERYONE);
+        PrivateFiles.write(directory.resolve(CERTIFICATE), cert.toByteArray(), PrivateFiles.Readers.EVERYONE);
+        PrivateFiles.write(directory.resolve(KEY), key.toByteArray(), PrivateFiles.Readers.OWNER);
         Target first = targets.getFirst();
-        writeText(folder.resolve("env.sh"), shell(first));
-        writeText(folder.resolve("env.ps1"), powershell(first));
+        writeText(directory.resolve("env.sh"), shell(first));
+        writeText(directory.resolve("env.ps1"), powershell(first));
         for (Target target : targets) {
             PrivateFiles.write(
-                    folder.resolve(target.name + CONTEXT_SUFFIX),
+                    directory.resolve(target.name + CONTEXT_SUFFIX),
                     DockerContext.encode(target.name, "created by skep certs", target.host(), ca, cert, key),
                     PrivateFiles.Readers.OWNER);
         }
     }
 
     /** Puts the certificates that now lie in the folder into its contexts. */
-    static void refreshContexts(Path folder) throws IOException, CredentialException {
-        ByteString ca = TlsMaterial.read(folder.resolve(CA));
-        ByteString cert = TlsMaterial.read(folder.resolve(CERTIFICATE));
-        ByteString key = TlsMaterial.read(folder.resolve(KEY));
-        for (Path context : contexts(folder)) {
+    static void refreshContexts(Path directory) throws IOException, CredentialException {
+        ByteString ca = TlsMaterial.read(directory.resolve(CA));
+        ByteString cert = TlsMaterial.read(directory.resolve(CERTIFICATE));
+        ByteString key = TlsMaterial.read(directory.resolve(KEY));
+        for (Path context : contexts(directory)) {
             byte[] refreshed =
                     DockerContext.withCertificates(TlsMaterial.read(context), context.toString(), ca, cert, key);
             PrivateFiles.write(context, refreshed, PrivateFiles.Readers.OWNER);
         }
     }
 
-    static List<Path> contexts(Path folder) throws IOException {
+    static List<Path> contexts(Path directory) throws IOException {
         List<Path> contexts = new ArrayList<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*" + CONTEXT_SUFFIX)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + CONTEXT_SUFFIX)) {
             files.forEach(contexts::add);
         }
         contexts.sort(null);

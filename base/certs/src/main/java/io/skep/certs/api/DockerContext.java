@@ -61,16 +61,16 @@ final class DockerContext {
     }
 
     private static byte[] header(String name, int size) {
-        boolean folder = name.endsWith("/");
+        boolean directory = name.endsWith("/");
         byte[] header = new byte[BLOCK];
         put(header, 0, name);
-        put(header, 100, folder ? "0000700" : "0000600");
+        put(header, 100, directory ? "0000700" : "0000600");
         put(header, 108, "0000000");
         put(header, 116, "0000000");
         put(header, 124, "%011o".formatted(size));
         put(header, 136, "00000000000");
         put(header, 148, "        ");
-        put(header, 156, folder ? "5" : "0");
+        put(header, 156, directory ? "5" : "0");
         put(header, 257, "ustar\00000");
         int sum = 0;
         for (byte b : header) {

@@ -34,16 +34,16 @@ class CertificateDirectoryTest {
     @TempDir
     private Path temporary;
 
-    private Path folder() {
+    private Path directory() {
         return temporary.resolve("certs");
     }
 
     private CertificateDirectory create() throws Exception {
-        return CertificateDirectory.create(folder(), false, CertificateDirectory.CA_VALIDITY, null, now);
+        return CertificateDirectory.create(directory(), false, CertificateDirectory.CA_VALIDITY, null, now);
     }
 
     private CertificateDirectory open() throws CredentialException {
-        return CertificateDirectory.open(folder(), keyFile -> "secret".toCharArray());
+        return CertificateDirectory.open(directory(), keyFile -> "secret".toCharArray());
     }
 
     private static List<HostAddress> addresses(String... texts) throws CredentialException {
@@ -55,7 +55,7 @@ class CertificateDirectoryTest {
     }
 
     private String openssl(String... arguments) throws Exception {
-        return Openssl.run(folder(), arguments);
+        return Openssl.run(directory(), arguments);
     }
 
     @Test
@@ -108,7 +108,7 @@ class CertificateDirectoryTest {
         open().addFleet(HostsFile.parse("pi-1 10.0.0.11", "test"), OPTIONS, now);
         open().addClient("alice", List.of(), OPTIONS, now);
 
-        try (Stream<Path> files = Files.walk(folder())) {
+        try (Stream<Path> files = Files.walk(directory())) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 String name = file.getFileName().toString();
                 boolean secret = name.contains("key") || name.endsWith(".dockercontext");
@@ -156,16 +156,17 @@ class CertificateDirectoryTest {
 
     @Test
     void passphraseProtectsCaKey() throws Exception {
-        CertificateDirectory.create(folder(), false, Duration.ofDays(10), "secret".toCharArray(), now);
+        CertificateDirectory.create(directory(), false, Duration.ofDays(10), "secret".toCharArray(), now);
         open().addClient("alice", List.of("10.0.0.1"), OPTIONS, now);
 
         openssl("pkey", "-in", "ca-key.pem", "-passin", "pass:secret", "-noout");
-        CertificateDirectory wrong = CertificateDirectory.open(folder(), keyFile -> "wrong".toCharArray());
+        CertificateDirectory wrong = CertificateDirectory.open(directory(), keyFile -> "wrong".toCharArray());
         assertThatThrownBy(() -> wrong.addClient("bob", List.of("10.0.0.1"), OPTIONS, now))
                 .isInstanceOf(CredentialException.class)
-                .hasMessageStartingWith("failed to decrypt " + folder().resolve("ca-key.pem") + ": wrong passphrase");
-        try (Stream<Path> clients = Files.list(folder().resolve("clients"))) {
-            assertThat(clients).containsExactly(folder().resolve("clients/alice"));
+                .hasMessageStartingWith(
+                        "failed to decrypt " + directory().resolve("ca-key.pem") + ": wrong passphrase");
+        try (Stream<Path> clients = Files.list(directory().resolve("clients"))) {
+            assertThat(clients).containsExactly(directory().resolve("clients/alice"));
         }
         assertThat(wrong.list()).hasSize(2);
     }
@@ -174,7 +175,7 @@ class CertificateDirectoryTest {
     void nothingIsOverwrittenSilently() throws Exception {
         create();
         open().addServer("pi-1", addresses("10.0.0.11"), OPTIONS, now);
-        byte[] before = Files.readAllBytes(folder().resolve("machines/pi-1/server-cert.pem"));
+        byte[] before = Files.readAllBytes(directory().resolve("machines/pi-1/server-cert.pem"));
 
         assertThatThrownBy(this::create).hasMessageContaining("ca.pem already exists");
         assertThatThrownBy(() -> open().addServer("pi-1", addresses("10.0.0.12"), OPTIONS, now))
@@ -182,10 +183,10 @@ class CertificateDirectoryTest {
                 .hasMessageContaining("--replace");
         assertThatThrownBy(() -> open().addFleet(HostsFile.parse("pi-0 10.0.0.1\npi-1 10.0.0.12", "t"), OPTIONS, now))
                 .hasMessageContaining("--replace");
-        assertThat(folder().resolve("machines/pi-0"))
+        assertThat(directory().resolve("machines/pi-0"))
                 .as("made before the trouble was seen")
                 .doesNotExist();
-        assertThat(Files.readAllBytes(folder().resolve("machines/pi-1/server-cert.pem")))
+        assertThat(Files.readAllBytes(directory().resolve("machines/pi-1/server-cert.pem")))
                 .isEqualTo(before);
 
         open().addServer("pi-1", addresses("10.0.0.12"), REPLACE, now);
@@ -201,18 +202,18 @@ class CertificateDirectoryTest {
         assertThat(open().addFleet(HostsFile.parse(one, "t"), OPTIONS, now)).hasSize(1);
         assertThat(open().addFleet(HostsFile.parse(one, "t"), OPTIONS, now)).isEmpty();
         assertThat(open().addFleet(HostsFile.parse(one + "win-1 win-1.lan 10.0.0.12", "t"), OPTIONS, now))
-                .containsExactly(folder().resolve("machines/win-1"));
+                .containsExactly(directory().resolve("machines/win-1"));
         open().addServer("pi-1", addresses("10.0.0.13"), REPLACE, now);
 
         assertThat(open().list().stream().map(entry -> entry.kind() + " " + entry.name()))
                 .containsExactly("AUTHORITY ca", "SERVER pi-1", "CLIENT pi-1", "SERVER win-1", "CLIENT win-1");
-        assertThat(folder().resolve("machines/win-1/daemon.json"))
+        assertThat(directory().resolve("machines/win-1/daemon.json"))
                 .content()
                 .contains("\"tcp://0.0.0.0:2376\"", "\"/etc/skep/certs/server-key.pem\"");
-        assertThat(folder().resolve("machines/win-1/client/env.sh"))
+        assertThat(directory().resolve("machines/win-1/client/env.sh"))
                 .content()
                 .contains("DOCKER_HOST=tcp://win-1.lan:2376");
-        try (Stream<Path> rest = Files.list(folder().resolve("machines"))) {
+        try (Stream<Path> rest = Files.list(directory().resolve("machines"))) {
             assertThat(rest.map(path -> path.getFileName().toString())).containsExactlyInAnyOrder("pi-1", "win-1");
         }
     }
@@ -227,19 +228,19 @@ class CertificateDirectoryTest {
 
         open().addClient("alice", List.of("pi-2", "10.9.9.9"), OPTIONS, now);
 
-        Path alice = folder().resolve("clients/alice");
+        Path alice = directory().resolve("clients/alice");
         assertThat(ClientBundle.contexts(alice))
                 .containsExactly(alice.resolve("10.9.9.9.dockercontext"), alice.resolve("pi-2.dockercontext"));
         assertThat(alice.resolve("env.ps1")).content().contains("$Env:DOCKER_HOST = \"tcp://[fd00::2]:2376\"");
         open().addClient("bob", List.of(), OPTIONS, now);
-        assertThat(ClientBundle.contexts(folder().resolve("clients/bob"))).hasSize(2);
+        assertThat(ClientBundle.contexts(directory().resolve("clients/bob"))).hasSize(2);
     }
 
     @Test
     void renewingKeepsKeysUnlessAskedAndRefreshesContexts() throws Exception {
         create();
         open().addFleet(HostsFile.parse("pi-1 10.0.0.11", "t"), REPLACE, now);
-        Path client = folder().resolve("machines/pi-1/client");
+        Path client = directory().resolve("machines/pi-1/client");
         byte[] key = Files.readAllBytes(client.resolve("key.pem"));
         Instant later = now.plus(Duration.ofMinutes(5));
 
@@ -273,8 +274,8 @@ class CertificateDirectoryTest {
     void renewsWithoutPrivateKeyFile() throws Exception {
         create();
         open().addFleet(HostsFile.parse("pi-1 10.0.0.11", "t"), OPTIONS, now);
-        Files.delete(folder().resolve("machines/pi-1/server-key.pem"));
-        Files.delete(folder().resolve("machines/pi-1/client/key.pem"));
+        Files.delete(directory().resolve("machines/pi-1/server-key.pem"));
+        Files.delete(directory().resolve("machines/pi-1/client/key.pem"));
 
         assertThat(open().renew(List.of("pi-1"), Duration.ZERO, false, null, now))
                 .hasSize(2);
@@ -283,7 +284,7 @@ class CertificateDirectoryTest {
     @Test
     void wrongPassphraseLeavesKeyPairIntact() throws Exception {
         CertificateDirectory made = CertificateDirectory.create(
-                folder(), false, CertificateDirectory.CA_VALIDITY, "another".toCharArray(), now);
+                directory(), false, CertificateDirectory.CA_VALIDITY, "another".toCharArray(), now);
         Path machine = made.addServer("pi-1", addresses("10.0.0.11"), OPTIONS, now);
         byte[] key = Files.readAllBytes(machine.resolve("server-key.pem"));
 
@@ -296,9 +297,9 @@ class CertificateDirectoryTest {
 
     @Test
     void renewsCaWithSameKey() throws Exception {
-        CertificateDirectory.create(folder(), false, Duration.ofDays(20), null, now);
+        CertificateDirectory.create(directory(), false, Duration.ofDays(20), null, now);
         open().addFleet(HostsFile.parse("pi-1 10.0.0.11", "t"), OPTIONS, now);
-        Files.copy(folder().resolve("ca.pem"), folder().resolve("old-ca.pem"));
+        Files.copy(directory().resolve("ca.pem"), directory().resolve("old-ca.pem"));
         assertThat(open().list().get(1).notAfter())
                 .as("a certificate does not outlive its authority")
                 .isEqualTo(open().list().get(0).notAfter());
@@ -306,7 +307,8 @@ class CertificateDirectoryTest {
         open().renew(List.of("ca"), Duration.ZERO, false, null, now);
         open().renew(List.of("pi-1"), Duration.ZERO, false, null, now);
 
-        assertThat(folder().resolve("machines/pi-1/client/ca.pem")).hasSameBinaryContentAs(folder().resolve("ca.pem"));
+        assertThat(directory().resolve("machines/pi-1/client/ca.pem"))
+                .hasSameBinaryContentAs(directory().resolve("ca.pem"));
         assertThat(openssl("verify", "-CAfile", "ca.pem", "machines/pi-1/server-cert.pem"))
                 .contains("OK");
         assertThat(openssl("verify", "-CAfile", "old-ca.pem", "machines/pi-1/server-cert.pem"))
@@ -322,7 +324,7 @@ class CertificateDirectoryTest {
 
     @Test
     void acceptsCaCreatedByOpenssl() throws Exception {
-        Files.createDirectory(folder());
+        Files.createDirectory(directory());
         openssl("genrsa", "-aes256", "-passout", "pass:secret", "-out", "ca-key.pem", "2048");
         openssl(
                 "req",
@@ -350,14 +352,14 @@ class CertificateDirectoryTest {
     void reportsInvalidCa() throws Exception {
         assertThatThrownBy(this::open).hasMessageContaining("skep certs init");
         create();
-        Files.copy(folder().resolve("ca.pem"), temporary.resolve("other.pem"));
-        Files.delete(folder().resolve("ca.pem"));
-        Files.delete(folder().resolve("ca-key.pem"));
+        Files.copy(directory().resolve("ca.pem"), temporary.resolve("other.pem"));
+        Files.delete(directory().resolve("ca.pem"));
+        Files.delete(directory().resolve("ca-key.pem"));
         create();
-        Files.copy(temporary.resolve("other.pem"), folder().resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(temporary.resolve("other.pem"), directory().resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
 
         assertThatThrownBy(() -> open().addClient("a", List.of("10.0.0.1"), OPTIONS, now))
-                .hasMessageContaining("does not match " + folder().resolve("ca.pem"));
+                .hasMessageContaining("does not match " + directory().resolve("ca.pem"));
         assertThatThrownBy(() -> DockerContext.withCertificates(
                         ByteString.copyFromUtf8("x".repeat(2000)),
                         "f",

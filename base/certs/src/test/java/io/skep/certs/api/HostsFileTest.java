@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("parser")
 class HostsFileTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void parsesHostsCommentsAndWhitespace() throws Exception {
@@ -78,7 +78,7 @@ class HostsFileTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     void honoursByteOrderMark(String charset) throws Exception {
-        Path file = folder.resolve("hosts");
+        Path file = directory.resolve("hosts");
         Files.write(file, "\uFEFFoak 10.0.0.11\r\n".getBytes(Charset.forName(charset)));
 
         assertThat(HostsFile.read(file))
@@ -130,13 +130,13 @@ class HostsFileTest {
 
     @Test
     void reportsInvalidFiles() throws Exception {
-        Path file = folder.resolve("hosts");
+        Path file = directory.resolve("hosts");
         assertThatThrownBy(() -> HostsFile.read(file)).hasMessageStartingWith(file + " does not exist");
         Files.writeString(file, "# nothing\n");
         assertThatThrownBy(() -> HostsFile.read(file)).hasMessageStartingWith(file + " lists no hosts");
         Files.write(file, new byte[] {(byte) 0xe9, '\n'});
         assertThatThrownBy(() -> HostsFile.read(file)).hasMessageContaining("is not UTF-8");
-        assertThatThrownBy(() -> HostsFile.read(folder)).isInstanceOf(CredentialException.class);
+        assertThatThrownBy(() -> HostsFile.read(directory)).isInstanceOf(CredentialException.class);
     }
 
     @ParameterizedTest

@@ -31,12 +31,12 @@ class NodeCredentialStoreTest {
 
     private final RootCertificateAuthority authority = RootCertificateAuthority.create(NOW);
 
-    private Path folder() {
+    private Path directory() {
         return temporary.resolve("swarm/certificates");
     }
 
     private NodeCredentialStore store() {
-        return new NodeCredentialStore(folder());
+        return new NodeCredentialStore(directory());
     }
 
     private NodeCredentials issue(String nodeId) throws CredentialException {
@@ -74,17 +74,18 @@ class NodeCredentialStoreTest {
 
         assertThat(ready(null)).isEqualTo(credentials);
         assertThat(ready(UNLOCK_KEY)).isEqualTo(credentials);
-        assertThat(Files.readString(folder().resolve("swarm-node.key")))
+        assertThat(Files.readString(directory().resolve("swarm-node.key")))
                 .startsWith("-----BEGIN PRIVATE KEY-----\nkek-version: 7\nraft-dek: ");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder().resolve("swarm-node.key"))))
+        assertThat(PosixFilePermissions.toString(
+                        Files.getPosixFilePermissions(directory().resolve("swarm-node.key"))))
                 .isEqualTo("rw-------");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder())))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory())))
                 .isEqualTo("rwx------");
 
         store().delete();
 
         assertThat(store().load(null)).isEqualTo(new Stored.Absent());
-        assertThat(folder()).isEmptyDirectory();
+        assertThat(directory()).isEmptyDirectory();
     }
 
     @Test
@@ -95,7 +96,7 @@ class NodeCredentialStoreTest {
         assertThat(ready(UNLOCK_KEY)).isEqualTo(credentials);
         assertThat(store().load(null)).isEqualTo(new Stored.Locked());
         assertThat(store().load(UnlockKey.generate(new Random(2)))).isEqualTo(new Stored.Locked());
-        Pem file = Pem.parse(ByteString.copyFrom(Files.readAllBytes(folder().resolve("swarm-node.key"))), "test")
+        Pem file = Pem.parse(ByteString.copyFrom(Files.readAllBytes(directory().resolve("swarm-node.key"))), "test")
                 .getFirst();
         assertThat(file.type()).isEqualTo("ENCRYPTED PRIVATE KEY");
         assertThat(file.headers()).containsEntry("kek-version", "7").containsKey("raft-dek");
@@ -121,7 +122,7 @@ class NodeCredentialStoreTest {
     @Test
     void rejectsHeaderFromOlderFile() throws Exception {
         NodeCredentials credentials = issue("node1");
-        Path file = folder().resolve("swarm-node.key");
+        Path file = directory().resolve("swarm-node.key");
         store().save(credentials, UNLOCK_KEY);
         String oldHeader = secretLine(Files.readString(file));
         store().save(credentials.withSecret("raft-dek", ByteString.copyFromUtf8("newer")), UNLOCK_KEY);
@@ -146,7 +147,7 @@ class NodeCredentialStoreTest {
         Path aside = temporary.resolve("aside");
         new NodeCredentialStore(aside).save(issue("node1"), null);
 
-        Files.copy(aside.resolve("swarm-node.key"), folder().resolve("swarm-node.key.next"));
+        Files.copy(aside.resolve("swarm-node.key"), directory().resolve("swarm-node.key.next"));
 
         assertThat(ready(null)).isEqualTo(before);
     }
@@ -158,14 +159,14 @@ class NodeCredentialStoreTest {
         Path aside = temporary.resolve("aside");
         new NodeCredentialStore(aside).save(after, UNLOCK_KEY);
 
-        Files.copy(aside.resolve("swarm-node.key"), folder().resolve("swarm-node.key.next"));
+        Files.copy(aside.resolve("swarm-node.key"), directory().resolve("swarm-node.key.next"));
         Files.copy(
                 aside.resolve("swarm-node.crt"),
-                folder().resolve("swarm-node.crt"),
+                directory().resolve("swarm-node.crt"),
                 StandardCopyOption.REPLACE_EXISTING);
 
         assertThat(ready(UNLOCK_KEY)).isEqualTo(after);
-        assertThat(folder().resolve("swarm-node.key.next")).doesNotExist();
+        assertThat(directory().resolve("swarm-node.key.next")).doesNotExist();
         assertThat(ready(UNLOCK_KEY)).isEqualTo(after);
     }
 
@@ -177,16 +178,16 @@ class NodeCredentialStoreTest {
 
         Files.copy(
                 aside.resolve("swarm-node.key"),
-                folder().resolve("swarm-node.key"),
+                directory().resolve("swarm-node.key"),
                 StandardCopyOption.REPLACE_EXISTING);
         assertThatThrownBy(() -> store().load(null))
                 .hasMessageContaining("swarm-node.key is missing or does not match");
 
-        Files.delete(folder().resolve("swarm-node.key"));
+        Files.delete(directory().resolve("swarm-node.key"));
         assertThatThrownBy(() -> store().load(null))
                 .hasMessageContaining("swarm-node.key is missing or does not match");
 
-        Files.writeString(folder().resolve("swarm-node.key"), "-----BEGIN PRIVATE KEY-----\nAAAA");
+        Files.writeString(directory().resolve("swarm-node.key"), "-----BEGIN PRIVATE KEY-----\nAAAA");
         assertThatThrownBy(() -> store().load(null)).hasMessageContaining("the file is truncated");
     }
 

@@ -24,7 +24,7 @@ class RootCertificateAuthorityTest {
     private static final NodeIdentity MANAGER = new NodeIdentity("node2", NodeRole.MANAGER, "cluster1");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final RootCertificateAuthority authority = RootCertificateAuthority.create(NOW);
 
@@ -38,8 +38,8 @@ class RootCertificateAuthorityTest {
 
     @Test
     void rootMatchesDockerFormat() throws Exception {
-        Files.write(folder.resolve("root.crt"), authority.certificatePem().toByteArray());
-        String text = Openssl.run(folder, "x509", "-in", "root.crt", "-noout", "-text");
+        Files.write(directory.resolve("root.crt"), authority.certificatePem().toByteArray());
+        String text = Openssl.run(directory, "x509", "-in", "root.crt", "-noout", "-text");
 
         assertThat(text)
                 .contains(
@@ -48,15 +48,15 @@ class RootCertificateAuthorityTest {
                 .contains("X509v3 Key Usage: critical\n                Certificate Sign, CRL Sign\n")
                 .contains("X509v3 Subject Key Identifier")
                 .contains("Not Before: Mar  1 11:55:00 2026 GMT", "Not After : Feb 24 11:55:00 2046 GMT");
-        assertThat(Openssl.run(folder, "verify", "-CAfile", "root.crt", "root.crt"))
+        assertThat(Openssl.run(directory, "verify", "-CAfile", "root.crt", "root.crt"))
                 .contains("OK");
     }
 
     @Test
     void managerCertificateMatchesDockerFormat() throws Exception {
-        Files.write(folder.resolve("root.crt"), authority.certificatePem().toByteArray());
-        Files.write(folder.resolve("node.crt"), issue(MANAGER).toByteArray());
-        String text = Openssl.run(folder, "x509", "-in", "node.crt", "-noout", "-text");
+        Files.write(directory.resolve("root.crt"), authority.certificatePem().toByteArray());
+        Files.write(directory.resolve("node.crt"), issue(MANAGER).toByteArray());
+        String text = Openssl.run(directory, "x509", "-in", "node.crt", "-noout", "-text");
 
         assertThat(text)
                 .contains("Subject: O = cluster1, OU = swarm-manager, CN = node2\n")
@@ -67,7 +67,7 @@ class RootCertificateAuthorityTest {
                 .contains("Not Before: Mar  1 11:00:10 2026 GMT", "Not After : May 30 12:00:10 2026 GMT");
         for (String purpose : List.of("sslserver", "sslclient")) {
             assertThat(Openssl.run(
-                            folder,
+                            directory,
                             "verify",
                             "-attime",
                             Long.toString(NOW.getEpochSecond()),
@@ -103,7 +103,7 @@ class RootCertificateAuthorityTest {
     @Test
     void signsOpensslRequestIgnoringSubject() throws Exception {
         Openssl.run(
-                folder,
+                directory,
                 "req",
                 "-new",
                 "-newkey",
@@ -115,7 +115,7 @@ class RootCertificateAuthorityTest {
                 "/CN=evil",
                 "-out",
                 "r");
-        ByteString request = ByteString.copyFrom(Files.readAllBytes(folder.resolve("r")));
+        ByteString request = ByteString.copyFrom(Files.readAllBytes(directory.resolve("r")));
 
         X509Certificate leaf = leaf(authority.sign(request, WORKER, Duration.ofDays(1), NOW));
 
@@ -125,9 +125,9 @@ class RootCertificateAuthorityTest {
     @Test
     void aRequestOnEachStrongCurveIsSigned() throws Exception {
         for (String curve : List.of("prime256v1", "secp384r1", "secp521r1")) {
-            Openssl.run(folder, "ecparam", "-name", curve, "-genkey", "-out", "k");
-            Openssl.run(folder, "req", "-new", "-key", "k", "-subj", "/", "-out", "r");
-            ByteString request = ByteString.copyFrom(Files.readAllBytes(folder.resolve("r")));
+            Openssl.run(directory, "ecparam", "-name", curve, "-genkey", "-out", "k");
+            Openssl.run(directory, "req", "-new", "-key", "k", "-subj", "/", "-out", "r");
+            ByteString request = ByteString.copyFrom(Files.readAllBytes(directory.resolve("r")));
 
             X509Certificate leaf = leaf(authority.sign(request, WORKER, Duration.ofDays(1), NOW));
 
@@ -137,8 +137,9 @@ class RootCertificateAuthorityTest {
 
     @Test
     void rejectsWeakForgedAndMalformedRequests() throws Exception {
-        Openssl.run(folder, "req", "-new", "-newkey", "rsa:1024", "-nodes", "-keyout", "k", "-subj", "/", "-out", "r");
-        ByteString weak = ByteString.copyFrom(Files.readAllBytes(folder.resolve("r")));
+        Openssl.run(
+                directory, "req", "-new", "-newkey", "rsa:1024", "-nodes", "-keyout", "k", "-subj", "/", "-out", "r");
+        ByteString weak = ByteString.copyFrom(Files.readAllBytes(directory.resolve("r")));
         byte[] forgedDer = Pem.parse(CertificateRequest.generate().pem(), "test")
                 .getFirst()
                 .content()
@@ -155,7 +156,7 @@ class RootCertificateAuthorityTest {
     @Test
     void loadsExternalRootWithEachKeyFormat() throws Exception {
         Openssl.run(
-                folder,
+                directory,
                 "req",
                 "-x509",
                 "-newkey",
@@ -167,18 +168,18 @@ class RootCertificateAuthorityTest {
                 "/CN=mine",
                 "-out",
                 "rsa.crt");
-        Openssl.run(folder, "rsa", "-in", "rsa.key", "-traditional", "-out", "rsa1.key");
-        Openssl.run(folder, "ecparam", "-name", "secp384r1", "-genkey", "-out", "ec.key");
-        Openssl.run(folder, "req", "-x509", "-key", "ec.key", "-subj", "/CN=mine", "-out", "ec.crt");
+        Openssl.run(directory, "rsa", "-in", "rsa.key", "-traditional", "-out", "rsa1.key");
+        Openssl.run(directory, "ecparam", "-name", "secp384r1", "-genkey", "-out", "ec.key");
+        Openssl.run(directory, "req", "-x509", "-key", "ec.key", "-subj", "/CN=mine", "-out", "ec.crt");
 
         for (List<String> pair :
                 List.of(List.of("rsa.crt", "rsa.key"), List.of("rsa.crt", "rsa1.key"), List.of("ec.crt", "ec.key"))) {
             RootCertificateAuthority loaded = RootCertificateAuthority.load(read(pair.get(0)), read(pair.get(1)));
             Files.write(
-                    folder.resolve("node.crt"),
+                    directory.resolve("node.crt"),
                     loaded.sign(CertificateRequest.generate().pem(), WORKER, Duration.ofDays(1), Instant.now())
                             .toByteArray());
-            assertThat(Openssl.run(folder, "verify", "-CAfile", pair.get(0), "node.crt"))
+            assertThat(Openssl.run(directory, "verify", "-CAfile", pair.get(0), "node.crt"))
                     .contains("OK");
         }
         assertThatThrownBy(() -> RootCertificateAuthority.load(read("rsa.crt"), read("ec.key")))
@@ -188,7 +189,7 @@ class RootCertificateAuthorityTest {
     @Test
     void rejectsWeakOrInvalidRoots() throws Exception {
         Openssl.run(
-                folder,
+                directory,
                 "req",
                 "-x509",
                 "-newkey",
@@ -201,7 +202,7 @@ class RootCertificateAuthorityTest {
                 "-out",
                 "weak");
         Openssl.run(
-                folder,
+                directory,
                 "req",
                 "-x509",
                 "-newkey",
@@ -214,7 +215,7 @@ class RootCertificateAuthorityTest {
                 "/CN=s",
                 "-out",
                 "sha1");
-        Files.write(folder.resolve("leaf"), issue(WORKER).toByteArray());
+        Files.write(directory.resolve("leaf"), issue(WORKER).toByteArray());
 
         assertThatThrownBy(() -> TrustRoot.parse(read("weak"))).hasMessageContaining("weak key");
         assertThatThrownBy(() -> TrustRoot.parse(read("sha1"))).hasMessageContaining("signed with SHA1withRSA");
@@ -232,15 +233,15 @@ class RootCertificateAuthorityTest {
         RootCertificateAuthority rotating = authority.rotatingTo(next, crossSigned);
         CertificateRequest request = CertificateRequest.generate();
         ByteString chain = rotating.sign(request.pem(), WORKER, Duration.ofDays(90), NOW);
-        Files.write(folder.resolve("old.crt"), authority.certificatePem().toByteArray());
-        Files.write(folder.resolve("new.crt"), next.certificatePem().toByteArray());
-        Files.write(folder.resolve("cross.crt"), crossSigned.toByteArray());
-        Files.write(folder.resolve("chain.crt"), chain.toByteArray());
+        Files.write(directory.resolve("old.crt"), authority.certificatePem().toByteArray());
+        Files.write(directory.resolve("new.crt"), next.certificatePem().toByteArray());
+        Files.write(directory.resolve("cross.crt"), crossSigned.toByteArray());
+        Files.write(directory.resolve("chain.crt"), chain.toByteArray());
         String time = Long.toString(NOW.getEpochSecond());
 
         assertThat(rotating.trustRoot()).isEqualTo(authority.trustRoot());
         assertThat(Openssl.run(
-                        folder,
+                        directory,
                         "verify",
                         "-attime",
                         time,
@@ -250,7 +251,7 @@ class RootCertificateAuthorityTest {
                         "cross.crt",
                         "chain.crt"))
                 .contains("OK");
-        assertThat(Openssl.run(folder, "verify", "-attime", time, "-CAfile", "new.crt", "chain.crt"))
+        assertThat(Openssl.run(directory, "verify", "-attime", time, "-CAfile", "new.crt", "chain.crt"))
                 .contains("OK");
         NodeCredentials old = NodeCredentials.accept(authority.trustRoot(), chain, request, NOW);
         NodeCredentials moved = old.withRoot(next.trustRoot(), NOW);
@@ -261,6 +262,6 @@ class RootCertificateAuthorityTest {
     }
 
     private ByteString read(String name) throws Exception {
-        return ByteString.copyFrom(Files.readAllBytes(folder.resolve(name)));
+        return ByteString.copyFrom(Files.readAllBytes(directory.resolve(name)));
     }
 }

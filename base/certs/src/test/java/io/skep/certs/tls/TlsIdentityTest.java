@@ -47,7 +47,7 @@ class TlsIdentityTest {
     private final RootCertificateAuthority authority = RootCertificateAuthority.create(now.minus(Duration.ofHours(9)));
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NodeCredentials issue(RootCertificateAuthority by, NodeRole role, Instant at) throws CredentialException {
         CertificateRequest request = CertificateRequest.generate();
@@ -257,9 +257,9 @@ class TlsIdentityTest {
 
     /** The commands of Docker's page "Protect the Docker daemon socket", without its passphrase. */
     private void makeCertificatesAsDockerDocuments() throws Exception {
-        Openssl.run(folder, "genrsa", "-aes256", "-passout", "pass:x", "-out", "ca-key.pem", "4096");
+        Openssl.run(directory, "genrsa", "-aes256", "-passout", "pass:x", "-out", "ca-key.pem", "4096");
         Openssl.run(
-                folder,
+                directory,
                 "req",
                 "-new",
                 "-x509",
@@ -274,14 +274,23 @@ class TlsIdentityTest {
                 "/C=DE/O=Home/CN=host",
                 "-out",
                 "ca.pem");
-        Openssl.run(folder, "genrsa", "-out", "server-key.pem", "4096");
+        Openssl.run(directory, "genrsa", "-out", "server-key.pem", "4096");
         Openssl.run(
-                folder, "req", "-subj", "/CN=host", "-sha256", "-new", "-key", "server-key.pem", "-out", "server.csr");
+                directory,
+                "req",
+                "-subj",
+                "/CN=host",
+                "-sha256",
+                "-new",
+                "-key",
+                "server-key.pem",
+                "-out",
+                "server.csr");
         Files.writeString(
-                folder.resolve("extfile.cnf"),
+                directory.resolve("extfile.cnf"),
                 "subjectAltName = DNS:host,IP:10.10.10.20,IP:127.0.0.1\nextendedKeyUsage = serverAuth\n");
         Openssl.run(
-                folder,
+                directory,
                 "x509",
                 "-req",
                 "-days",
@@ -300,11 +309,11 @@ class TlsIdentityTest {
                 "server-cert.pem",
                 "-extfile",
                 "extfile.cnf");
-        Openssl.run(folder, "genrsa", "-out", "key.pem", "4096");
-        Openssl.run(folder, "req", "-subj", "/CN=client", "-new", "-key", "key.pem", "-out", "client.csr");
-        Files.writeString(folder.resolve("extfile-client.cnf"), "extendedKeyUsage = clientAuth\n");
+        Openssl.run(directory, "genrsa", "-out", "key.pem", "4096");
+        Openssl.run(directory, "req", "-subj", "/CN=client", "-new", "-key", "key.pem", "-out", "client.csr");
+        Files.writeString(directory.resolve("extfile-client.cnf"), "extendedKeyUsage = clientAuth\n");
         Openssl.run(
-                folder,
+                directory,
                 "x509",
                 "-req",
                 "-days",
@@ -330,10 +339,13 @@ class TlsIdentityTest {
         makeCertificatesAsDockerDocuments();
         TlsIdentity server = new TlsIdentity(
                 TlsMaterial.load(
-                        folder.resolve("ca.pem"), folder.resolve("server-cert.pem"), folder.resolve("server-key.pem")),
+                        directory.resolve("ca.pem"),
+                        directory.resolve("server-cert.pem"),
+                        directory.resolve("server-key.pem")),
                 CLOCK);
         TlsIdentity client = new TlsIdentity(
-                TlsMaterial.load(folder.resolve("ca.pem"), folder.resolve("cert.pem"), folder.resolve("key.pem")),
+                TlsMaterial.load(
+                        directory.resolve("ca.pem"), directory.resolve("cert.pem"), directory.resolve("key.pem")),
                 CLOCK);
         TlsIdentity swapped = new TlsIdentity(server.current(), CLOCK);
         SSLContext serverContext = context(server.keyManager(), server.clientTrust());
@@ -350,18 +362,19 @@ class TlsIdentityTest {
                         .rejection())
                 .as("a server's certificate does not pass for a client's")
                 .isEqualTo(PeerRejection.WRONG_PURPOSE);
-        assertThatThrownBy(() -> TlsMaterial.load(null, folder.resolve("server-cert.pem"), folder.resolve("key.pem")))
+        assertThatThrownBy(() ->
+                        TlsMaterial.load(null, directory.resolve("server-cert.pem"), directory.resolve("key.pem")))
                 .hasMessageContaining("does not match certificate");
-        Path reversed = folder.resolve("reversed.pem");
+        Path reversed = directory.resolve("reversed.pem");
         Files.writeString(
                 reversed,
-                Files.readString(folder.resolve("ca.pem")) + Files.readString(folder.resolve("server-cert.pem")));
-        assertThatThrownBy(() -> TlsMaterial.load(null, reversed, folder.resolve("server-key.pem")))
+                Files.readString(directory.resolve("ca.pem")) + Files.readString(directory.resolve("server-cert.pem")));
+        assertThatThrownBy(() -> TlsMaterial.load(null, reversed, directory.resolve("server-key.pem")))
                 .hasMessageStartingWith(
                         "the certificates in " + reversed + " are in the wrong order: certificate 2, \"CN=");
-        assertThatThrownBy(() -> TlsMaterial.load(null, folder.resolve("ca.pem"), folder.resolve("ca-key.pem")))
+        assertThatThrownBy(() -> TlsMaterial.load(null, directory.resolve("ca.pem"), directory.resolve("ca-key.pem")))
                 .hasMessageContaining("is encrypted");
-        assertThatThrownBy(() -> TlsMaterial.load(null, folder.resolve("no.pem"), folder.resolve("key.pem")))
+        assertThatThrownBy(() -> TlsMaterial.load(null, directory.resolve("no.pem"), directory.resolve("key.pem")))
                 .hasMessageContaining("no.pem does not exist");
     }
 }

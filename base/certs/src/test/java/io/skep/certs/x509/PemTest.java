@@ -33,7 +33,7 @@ class PemTest {
             PrivateKeys.encode(PrivateKeys.generateEcdsa().getPrivate()));
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Property(seed = "1")
     void blocksRoundTrip(@ForAll byte[] content, @ForAll byte[] more) throws Exception {
@@ -111,17 +111,18 @@ class PemTest {
 
     @Test
     void parsesAllOpensslKeyFormats() throws Exception {
-        Openssl.run(folder, "genpkey", "-algorithm", "ed25519", "-out", "ed25519");
-        Openssl.run(folder, "genrsa", "-out", "rsa", "2048");
-        Openssl.run(folder, "genrsa", "-traditional", "-out", "rsa1", "2048");
-        Openssl.run(folder, "genrsa", "-aes256", "-passout", "pass:secret", "-out", "rsa-aes", "2048");
-        Openssl.run(folder, "genrsa", "-aes256", "-traditional", "-passout", "pass:secret", "-out", "rsa1-aes", "2048");
-        Openssl.run(folder, "ecparam", "-name", "prime256v1", "-genkey", "-out", "ec");
-        Openssl.run(folder, "ec", "-in", "ec", "-aes128", "-passout", "pass:secret", "-out", "ec-aes");
-        Openssl.run(folder, "pkcs8", "-topk8", "-in", "ec", "-passout", "pass:secret", "-out", "ec-pkcs8");
+        Openssl.run(directory, "genpkey", "-algorithm", "ed25519", "-out", "ed25519");
+        Openssl.run(directory, "genrsa", "-out", "rsa", "2048");
+        Openssl.run(directory, "genrsa", "-traditional", "-out", "rsa1", "2048");
+        Openssl.run(directory, "genrsa", "-aes256", "-passout", "pass:secret", "-out", "rsa-aes", "2048");
+        Openssl.run(
+                directory, "genrsa", "-aes256", "-traditional", "-passout", "pass:secret", "-out", "rsa1-aes", "2048");
+        Openssl.run(directory, "ecparam", "-name", "prime256v1", "-genkey", "-out", "ec");
+        Openssl.run(directory, "ec", "-in", "ec", "-aes128", "-passout", "pass:secret", "-out", "ec-aes");
+        Openssl.run(directory, "pkcs8", "-topk8", "-in", "ec", "-passout", "pass:secret", "-out", "ec-pkcs8");
 
         for (String name : List.of("ed25519", "rsa", "rsa1", "rsa-aes", "rsa1-aes", "ec", "ec-aes", "ec-pkcs8")) {
-            ByteString text = ByteString.copyFrom(Files.readAllBytes(folder.resolve(name)));
+            ByteString text = ByteString.copyFrom(Files.readAllBytes(directory.resolve(name)));
             assertThat(PrivateKeys.parse(text, name, "secret".toCharArray()))
                     .as(name)
                     .isNotNull();
@@ -138,8 +139,8 @@ class PemTest {
 
     @Test
     void reportsWrongPassphraseDespiteValidPadding() throws Exception {
-        Openssl.run(folder, "genrsa", "-aes256", "-passout", "pass:secret", "-out", "key", "1024");
-        ByteString text = ByteString.copyFrom(Files.readAllBytes(folder.resolve("key")));
+        Openssl.run(directory, "genrsa", "-aes256", "-passout", "pass:secret", "-out", "key", "1024");
+        ByteString text = ByteString.copyFrom(Files.readAllBytes(directory.resolve("key")));
 
         for (int i = 0; i < 1000; i++) {
             char[] wrong = ("wrong" + i).toCharArray();
@@ -152,13 +153,13 @@ class PemTest {
     void opensslReadsEncryptedKey() throws Exception {
         PrivateKey key = PrivateKeys.generateEcdsa().getPrivate();
         String text = PrivateKeys.encode(key, "größer".toCharArray(), new SecureRandom());
-        Files.writeString(folder.resolve("key"), text);
+        Files.writeString(directory.resolve("key"), text);
 
-        Openssl.run(folder, "pkey", "-in", "key", "-passin", "pass:größer", "-out", "plain");
+        Openssl.run(directory, "pkey", "-in", "key", "-passin", "pass:größer", "-out", "plain");
 
         assertThat(PrivateKeys.parse(ByteString.copyFromUtf8(text), "key", "größer".toCharArray()))
                 .isEqualTo(key);
-        ByteString plain = ByteString.copyFrom(Files.readAllBytes(folder.resolve("plain")));
+        ByteString plain = ByteString.copyFrom(Files.readAllBytes(directory.resolve("plain")));
         assertThat(PrivateKeys.parse(plain, "plain", null)).isEqualTo(key);
     }
 

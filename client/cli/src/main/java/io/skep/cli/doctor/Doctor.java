@@ -340,12 +340,12 @@ public final class Doctor {
 
     /** Checks the free disk space for images and cluster state. */
     public DoctorFinding disk() {
-        Path folder = configuration.dataRoot().toAbsolutePath();
-        while (!Files.exists(folder) && folder.getParent() != null) {
-            folder = folder.getParent();
+        Path directory = configuration.dataRoot().toAbsolutePath();
+        while (!Files.exists(directory) && directory.getParent() != null) {
+            directory = directory.getParent();
         }
         // Not by its FileStore, which is unknown where another root than the machine's is in use.
-        return disk(folder.toFile().getUsableSpace());
+        return disk(directory.toFile().getUsableSpace());
     }
 
     DoctorFinding disk(long freeBytes) {

@@ -35,10 +35,10 @@ final class KernelFeatures {
     KernelFeatures(Path root) {
         this.root = root;
         this.release = readOrEmpty(root.resolve("proc/sys/kernel/osrelease")).strip();
-        Path folder = modulesDirectory();
+        Path directory = modulesDirectory();
         // Lines such as "kernel/drivers/net/vxlan/vxlan.ko.xz: kernel/net/ipv4/udp_tunnel.ko.xz".
         this.modules = Stream.of("modules.dep", "modules.builtin")
-                .flatMap(name -> readOrEmpty(folder.resolve(name)).lines())
+                .flatMap(name -> readOrEmpty(directory.resolve(name)).lines())
                 .map(line -> line.replaceFirst(":.*", "")
                         .replaceFirst(".*/", "")
                         .replaceFirst("\\.ko.*", "")

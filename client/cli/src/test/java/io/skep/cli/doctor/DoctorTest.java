@@ -154,11 +154,11 @@ class DoctorTest {
         StringWriter out = new StringWriter();
         CommandContext terminal = new CommandContext(
                 new PrintWriter(out), new PrintWriter(out), Map.of(), InstantSource.system(), _ -> new char[0]);
-        String folder = root.resolve("made").toString();
-        assertThat(Main.run(terminal, "certs", "init", "--dir", folder))
+        String directory = root.resolve("made").toString();
+        assertThat(Main.run(terminal, "certs", "init", "--dir", directory))
                 .as(out.toString())
                 .isZero();
-        assertThat(Main.run(terminal, "certs", "server", "oak", "--address=192.168.1.11", "--dir", folder))
+        assertThat(Main.run(terminal, "certs", "server", "oak", "--address=192.168.1.11", "--dir", directory))
                 .as(out.toString())
                 .isZero();
         Path made = root.resolve("made/machines/oak");

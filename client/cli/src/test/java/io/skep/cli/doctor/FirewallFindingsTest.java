@@ -20,18 +20,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 final class FirewallFindingsTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NetworkNamespace host;
 
     @BeforeEach
     void create() throws IOException {
-        host = NetworkNamespace.create(folder.resolve("host"));
+        host = NetworkNamespace.create(directory.resolve("host"));
     }
 
     @AfterEach
     void delete() throws IOException {
-        NetworkNamespace.delete(folder.resolve("host"));
+        NetworkNamespace.delete(directory.resolve("host"));
     }
 
     private List<DoctorFinding> findings() {
@@ -62,13 +62,13 @@ final class FirewallFindingsTest {
     }
 
     private void ufw(String script) throws IOException {
-        sh("mount --bind " + folder.resolve("ufw") + " /etc/ufw\n" + script);
+        sh("mount --bind " + directory.resolve("ufw") + " /etc/ufw\n" + script);
     }
 
     @Test
     void ufwIsReadAndThePrintedCommandsOpenIt() throws IOException {
         assertThat(blocked()).isEmpty();
-        sh("cp -a /etc/ufw " + folder.resolve("ufw"));
+        sh("cp -a /etc/ufw " + directory.resolve("ufw"));
         ufw("ufw --force enable; ufw allow from 192.168.1.0/24 to any port 2370:2375,2377 proto tcp");
         assertThat(blocked()).containsExactly("2376/tcp", "7946/tcp, 7946/udp, 4789/udp");
         ufw(commands("ufw"));

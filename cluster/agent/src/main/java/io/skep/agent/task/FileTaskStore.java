@@ -73,10 +73,10 @@ public final class FileTaskStore implements TaskStore, Closeable {
      *
      * @throws IOException if the file cannot be read or created
      */
-    public FileTaskStore(Path folder) throws IOException {
-        PrivateFiles.createDirectory(folder);
-        file = folder.resolve("tasks.log");
-        networkingFile = folder.resolve("networking");
+    public FileTaskStore(Path directory) throws IOException {
+        PrivateFiles.createDirectory(directory);
+        file = directory.resolve("tasks.log");
+        networkingFile = directory.resolve("networking");
         networking = readNetworkConfig();
         if (Files.exists(file)) {
             read();

@@ -25,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileTaskStoreTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void persistsTasksWithLatestStatus() throws IOException {
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             store.put(task("a", TaskState.ASSIGNED));
             store.put(task("b", TaskState.ASSIGNED));
             store.put(task("c", TaskState.ASSIGNED));
@@ -53,23 +53,23 @@ class FileTaskStoreTest {
                         .setNodeId("m")
                         .setAddr("10.1.1.1:2377")
                         .build()));
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             assertThat(store.networkConfig()).isNull();
             store.putNetworkConfig(networking);
         }
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             assertThat(store.networkConfig()).isEqualTo(networking);
         }
-        assertThat(Files.getPosixFilePermissions(folder.resolve("networking")))
+        assertThat(Files.getPosixFilePermissions(directory.resolve("networking")))
                 .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
     @Test
     void isReadableOnlyByOwner() throws IOException {
-        new FileTaskStore(folder.resolve("tasks")).close();
-        assertThat(Files.getPosixFilePermissions(folder.resolve("tasks")))
+        new FileTaskStore(directory.resolve("tasks")).close();
+        assertThat(Files.getPosixFilePermissions(directory.resolve("tasks")))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-        assertThat(Files.getPosixFilePermissions(folder.resolve("tasks").resolve("tasks.log")))
+        assertThat(Files.getPosixFilePermissions(directory.resolve("tasks").resolve("tasks.log")))
                 .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
@@ -77,7 +77,7 @@ class FileTaskStoreTest {
     void recoversFromTruncationAtAnyOffset() throws IOException {
         List<List<Task>> after = new ArrayList<>();
         List<Long> sizes = new ArrayList<>();
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             for (Runnable change : changes(store)) {
                 after.add(store.load());
                 sizes.add(Files.size(file()));
@@ -100,14 +100,14 @@ class FileTaskStoreTest {
 
     @Test
     void appendsAfterTornRecord() throws IOException {
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             store.put(task("a", TaskState.ASSIGNED));
             store.put(task("b", TaskState.ASSIGNED));
         }
         try (FileChannel channel = FileChannel.open(file(), StandardOpenOption.WRITE)) {
             channel.truncate(channel.size() - 1);
         }
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             store.putStatus("a", status(TaskState.RUNNING));
         }
         assertThat(reopened()).containsExactly(task("a", TaskState.RUNNING));
@@ -115,7 +115,7 @@ class FileTaskStoreTest {
 
     @Test
     void discardsRecordsFromCorruptByteOn() throws IOException {
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             changes(store).forEach(Runnable::run);
         }
         byte[] whole = Files.readAllBytes(file());
@@ -132,7 +132,7 @@ class FileTaskStoreTest {
     @Test
     void replacesUnrecognizedFile() throws IOException {
         Files.writeString(file(), "this holds no tasks");
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             assertThat(store.load()).isEmpty();
             store.put(task("a", TaskState.ASSIGNED));
         }
@@ -141,7 +141,7 @@ class FileTaskStoreTest {
 
     @Test
     void compactsTheFile() throws IOException {
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             store.put(task("a", TaskState.ASSIGNED));
             for (int i = 0; i < 60_000; i++) {
                 store.putStatus("a", status(i % 2 == 0 ? TaskState.RUNNING : TaskState.STARTING));
@@ -153,8 +153,8 @@ class FileTaskStoreTest {
 
     @Test
     void persistsAllTasksAfterWriteFailure() throws IOException {
-        Path moved = folder.resolve("moved");
-        Path inner = folder.resolve("inner");
+        Path moved = directory.resolve("moved");
+        Path inner = directory.resolve("inner");
         try (FileTaskStore store = new FileTaskStore(inner)) {
             store.put(task("a", TaskState.ASSIGNED));
             store.close();
@@ -181,11 +181,11 @@ class FileTaskStoreTest {
     }
 
     private Path file() {
-        return folder.resolve("tasks.log");
+        return directory.resolve("tasks.log");
     }
 
     private List<Task> reopened() throws IOException {
-        try (FileTaskStore store = new FileTaskStore(folder)) {
+        try (FileTaskStore store = new FileTaskStore(directory)) {
             return store.load();
         }
     }

@@ -21,7 +21,7 @@ public interface BuildContext extends BuildSecrets {
     }
 
     /** Returns a word for what is in one of these folders, which stays the same from build to build while that does. */
-    default Optional<String> version(Path folder) {
+    default Optional<String> version(Path directory) {
         return Optional.empty();
     }
 }

@@ -15,8 +15,8 @@ public final class ContextArchive {
     private ContextArchive() {}
 
     /** Unpacks an archive into a new folder, and returns that. */
-    public static Path unpack(InputStream in, Path folder) throws IOException {
-        Files.createDirectories(folder);
+    public static Path unpack(InputStream in, Path directory) throws IOException {
+        Files.createDirectories(directory);
         BufferedInputStream plain = new BufferedInputStream(Compression.decompress(in));
         plain.mark(TreeArchive.BLOCK_BYTES);
         byte[] begin = plain.readNBytes(TreeArchive.BLOCK_BYTES);
@@ -25,12 +25,12 @@ public final class ContextArchive {
             throw new EngineException(
                     EngineException.Kind.INTERNAL, "Error processing tar file(exit status 1): unexpected EOF");
         }
-        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
+        try (ConfinedRoot root = ConfinedRoot.of(directory)) {
             TreeArchive.extract(root, "", plain, false);
         }
         // What follows the archive belongs to the request.
         plain.transferTo(java.io.OutputStream.nullOutputStream());
-        return folder;
+        return directory;
     }
 
     /** An archive of nothing is blocks of zeros. */

@@ -28,8 +28,8 @@ public final class ContextFiles {
      * Removes the ignored files that a classic client sent: it always sends the Dockerfile and the .dockerignore, and
      * it excludes nothing if the .dockerignore is not UTF-8.
      */
-    public static void removeIgnored(Path folder, String dockerfile) throws IOException {
-        byte[] bytes = bytes(folder, IGNORE_FILE).orElse(new byte[0]);
+    public static void removeIgnored(Path directory, String dockerfile) throws IOException {
+        byte[] bytes = bytes(directory, IGNORE_FILE).orElse(new byte[0]);
         PathPatterns ignored;
         try {
             ignored = new PathPatterns(IgnoreFile.patterns(SourceText.decode(IGNORE_FILE, bytes)));
@@ -37,12 +37,12 @@ public final class ContextFiles {
             throw EngineException.invalid("failed to parse .dockerignore: " + e.getMessage());
         }
         if (!SourceText.charset(bytes).equals(StandardCharsets.UTF_8)) {
-            removeAll(folder, ignored);
+            removeAll(directory, ignored);
             return;
         }
         for (String name : List.of(ConfinedRoot.clean(dockerfile), IGNORE_FILE)) {
             if (ignored.matchesPath(name)) {
-                try (ConfinedRoot root = ConfinedRoot.of(folder);
+                try (ConfinedRoot root = ConfinedRoot.of(directory);
                         ConfinedRoot.Entry place = root.entry(name, false)) {
                     Files.deleteIfExists(place.path());
                 }
@@ -50,13 +50,13 @@ public final class ContextFiles {
         }
     }
 
-    private static void removeAll(Path folder, PathPatterns ignored) throws IOException {
+    private static void removeAll(Path directory, PathPatterns ignored) throws IOException {
         List<Path> paths;
-        try (Stream<Path> tree = Files.walk(folder)) {
+        try (Stream<Path> tree = Files.walk(directory)) {
             paths = tree.skip(1).toList();
         }
         for (Path path : paths.reversed()) {
-            if (ignored.matchesPath(folder.relativize(path).toString())) {
+            if (ignored.matchesPath(directory.relativize(path).toString())) {
                 try {
                     Files.delete(path);
                 } catch (DirectoryNotEmptyException e) {
@@ -71,12 +71,12 @@ public final class ContextFiles {
      *
      * @throws EngineException when it is larger than a Dockerfile can be
      */
-    public static Optional<String> text(Path folder, String name) throws IOException {
-        return bytes(folder, name).map(bytes -> SourceText.decode(name, bytes));
+    public static Optional<String> text(Path directory, String name) throws IOException {
+        return bytes(directory, name).map(bytes -> SourceText.decode(name, bytes));
     }
 
-    private static Optional<byte[]> bytes(Path folder, String name) throws IOException {
-        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
+    private static Optional<byte[]> bytes(Path directory, String name) throws IOException {
+        try (ConfinedRoot root = ConfinedRoot.of(directory)) {
             int fd = root.open(ConfinedRoot.clean(name), LinuxFiles.O_PATH);
             try {
                 Path file = ConfinedRoot.path(fd);

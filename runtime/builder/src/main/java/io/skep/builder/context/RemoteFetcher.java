@@ -62,8 +62,8 @@ public final class RemoteFetcher {
         if (remote.isGit()) {
             return fetchRepository(remote, "", keepsGit);
         }
-        Path folder = fetchFile(remote, "");
-        return extractContext(folder.resolve(remote.fileName()), name);
+        Path directory = fetchFile(remote, "");
+        return extractContext(directory.resolve(remote.fileName()), name);
     }
 
     /**
@@ -72,21 +72,21 @@ public final class RemoteFetcher {
      * @return the folder with the files
      */
     public Path extractContext(Path file, String name) throws IOException {
-        Path folder = Files.createTempDirectory(workspace.directory(), "unpacked");
-        Files.setAttribute(folder, "unix:mode", 0755);
+        Path directory = Files.createTempDirectory(workspace.directory(), "unpacked");
+        Files.setAttribute(directory, "unix:mode", 0755);
         if (FileCopier.isArchive(file)) {
-            try (ConfinedRoot root = ConfinedRoot.of(folder);
+            try (ConfinedRoot root = ConfinedRoot.of(directory);
                     InputStream in = new BufferedInputStream(Compression.decompress(Files.newInputStream(file)))) {
                 TreeArchive.extract(root, "", in, false);
             }
             Files.delete(file);
         } else {
-            try (ConfinedRoot root = ConfinedRoot.of(folder);
+            try (ConfinedRoot root = ConfinedRoot.of(directory);
                     ConfinedRoot.Entry place = root.entry(name, false)) {
                 Files.move(file, place.path());
             }
         }
-        return folder;
+        return directory;
     }
 
     /**
@@ -100,8 +100,8 @@ public final class RemoteFetcher {
     }
 
     private Path download(RemoteUrl remote, String checksum) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory(workspace.directory(), "fetched");
-        Path file = folder.resolve(remote.fileName());
+        Path directory = Files.createTempDirectory(workspace.directory(), "fetched");
+        Path file = directory.resolve(remote.fileName());
         HttpURLConnection connection = open(URI.create(remote.address()));
         DigestInputStream in = new DigestInputStream(connection.getInputStream(), Digests.sha256());
         try (in;
@@ -123,7 +123,7 @@ public final class RemoteFetcher {
         }
         Files.setAttribute(file, "unix:mode", 0600);
         LinuxFiles.setModified(file, Instant.ofEpochMilli(connection.getLastModified()));
-        return folder;
+        return directory;
     }
 
     private HttpURLConnection open(URI first) throws IOException {
@@ -194,40 +194,47 @@ public final class RemoteFetcher {
 
     private Path checkOut(RemoteUrl remote, String commit, boolean keepsGit, Map<String, String> environment)
             throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory(workspace.directory(), "repository");
-        Files.setAttribute(folder, "unix:mode", 0755);
+        Path directory = Files.createTempDirectory(workspace.directory(), "repository");
+        Files.setAttribute(directory, "unix:mode", 0755);
         String reference = remote.reference().isEmpty() ? "HEAD" : remote.reference();
         if (reference.startsWith("-") || remote.address().startsWith("-")) {
             throw new IOException("invalid git source (reference \"" + reference
                     + "\"): the URL and reference must not start with a dash");
         }
-        git(folder, environment, "init", "--quiet");
-        git(folder, environment, "remote", "add", "origin", RemoteUrl.stripUserInfo(remote.address()));
+        git(directory, environment, "init", "--quiet");
+        git(directory, environment, "remote", "add", "origin", RemoteUrl.stripUserInfo(remote.address()));
         String found = "FETCH_HEAD";
         try {
-            git(folder, environment, "fetch", "--quiet", "--depth=1", "--no-tags", "origin", reference);
+            git(directory, environment, "fetch", "--quiet", "--depth=1", "--no-tags", "origin", reference);
         } catch (IOException e) {
             // A server need not give a part of the history, nor a commit by its name.
             if (reference.matches("[0-9a-f]{7,64}")) {
-                git(folder, environment, "fetch", "--quiet", "--tags", "origin", "+refs/heads/*:refs/remotes/origin/*");
+                git(
+                        directory,
+                        environment,
+                        "fetch",
+                        "--quiet",
+                        "--tags",
+                        "origin",
+                        "+refs/heads/*:refs/remotes/origin/*");
                 found = reference;
             } else {
-                git(folder, environment, "fetch", "--quiet", "--no-tags", "origin", reference);
+                git(directory, environment, "fetch", "--quiet", "--no-tags", "origin", reference);
             }
         }
-        git(folder, environment, "checkout", "--quiet", "--detach", found);
-        if (Files.exists(folder.resolve(".gitmodules"))) {
-            git(folder, environment, "submodule", "--quiet", "update", "--init", "--recursive", "--depth=1");
+        git(directory, environment, "checkout", "--quiet", "--detach", found);
+        if (Files.exists(directory.resolve(".gitmodules"))) {
+            git(directory, environment, "submodule", "--quiet", "update", "--init", "--recursive", "--depth=1");
         }
-        String head = git(folder, environment, "rev-parse", "HEAD").strip();
+        String head = git(directory, environment, "rev-parse", "HEAD").strip();
         if (!commit.isEmpty() && !head.startsWith(commit)) {
             throw new IOException("expected checksum to match " + commit + ", got " + head);
         }
         if (!keepsGit) {
-            AtomicFiles.deleteTree(folder.resolve(".git"));
+            AtomicFiles.deleteTree(directory.resolve(".git"));
         }
-        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
-            Path part = folder.resolve(ConfinedRoot.clean(root.realPath(remote.subdirectory())));
+        try (ConfinedRoot root = ConfinedRoot.of(directory)) {
+            Path part = directory.resolve(ConfinedRoot.clean(root.realPath(remote.subdirectory())));
             if (!Files.isDirectory(part)) {
                 throw new NoSuchFileException(remote.subdirectory());
             }
@@ -274,9 +281,9 @@ public final class RemoteFetcher {
         return special.isPresent() ? special : secretText(secret);
     }
 
-    private String git(Path folder, Map<String, String> environment, String... arguments)
+    private String git(Path directory, Map<String, String> environment, String... arguments)
             throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of("git", "-C", folder.toString()));
+        List<String> command = new ArrayList<>(List.of("git", "-C", directory.toString()));
         command.addAll(List.of(arguments));
         // Who reads a pipe cannot be interrupted.
         Path output = Files.createTempFile(workspace.directory(), "git", "");

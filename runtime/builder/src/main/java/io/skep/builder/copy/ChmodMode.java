@@ -55,13 +55,13 @@ final class ChmodMode {
     }
 
     /** Returns the permissions of a file that had others. */
-    int apply(int before, boolean isFolder) {
+    int apply(int before, boolean isDirectory) {
         if (isOctal()) {
             return number;
         }
         int mode = before & 07777;
         for (Change change : changes) {
-            int bits = bits(change, mode, isFolder);
+            int bits = bits(change, mode, isDirectory);
             mode = switch (change.operator()) {
                 case '+' -> mode | bits;
                 case '-' -> mode & ~bits;
@@ -71,14 +71,14 @@ final class ChmodMode {
         return mode;
     }
 
-    private static int bits(Change change, int mode, boolean isFolder) {
+    private static int bits(Change change, int mode, boolean isDirectory) {
         int bits = 0;
         for (char right : change.permissions().toCharArray()) {
             bits |= switch (right) {
                 case 'r' -> 0444 & change.classMask();
                 case 'w' -> 0222 & change.classMask();
                 case 'x' -> 0111 & change.classMask();
-                case 'X' -> isFolder || (mode & 0111) != 0 ? 0111 & change.classMask() : 0;
+                case 'X' -> isDirectory || (mode & 0111) != 0 ? 0111 & change.classMask() : 0;
                 case 's' ->
                     ((change.classMask() & 0700) != 0 ? 04000 : 0) | ((change.classMask() & 070) != 0 ? 02000 : 0);
                 default -> 01000;

@@ -46,7 +46,7 @@ public final class CopySources {
         void visit(Path file, String path, Status status) throws IOException;
     }
 
-    private final Path folder;
+    private final Path directory;
     private final ConfinedRoot root;
     private final PathPatterns excludes;
 
@@ -55,8 +55,8 @@ public final class CopySources {
      *
      * @param excludes patterns for what is left out of folders that are copied
      */
-    public CopySources(Path folder, ConfinedRoot root, List<String> excludes) {
-        this.folder = folder;
+    public CopySources(Path directory, ConfinedRoot root, List<String> excludes) {
+        this.directory = directory;
         this.root = root;
         this.excludes = new PathPatterns(excludes);
     }
@@ -112,8 +112,10 @@ public final class CopySources {
                 for (int slash = place.indexOf('/'); slash > 0; slash = place.indexOf('/', slash + 1)) {
                     String parent = place.substring(0, slash);
                     if (!found.containsKey(parent)) {
-                        Source folder = source(join(start, parent));
-                        found.put(parent, new Source(folder.name(), folder.path(), folder.status(), parent, true));
+                        Source directory = source(join(start, parent));
+                        found.put(
+                                parent,
+                                new Source(directory.name(), directory.path(), directory.status(), parent, true));
                     }
                 }
                 if (!excludes.matchesPath(place)) {
@@ -136,7 +138,7 @@ public final class CopySources {
         } catch (NoSuchFileException | NotDirectoryException e) {
             throw new NoSuchFileException("/" + name);
         }
-        Path path = folder.resolve(FileNames.path(real));
+        Path path = directory.resolve(FileNames.path(real));
         return new Source(name, path, Status.of(path, LinkOption.NOFOLLOW_LINKS), "", false);
     }
 
@@ -178,9 +180,9 @@ public final class CopySources {
         }
     }
 
-    private static List<Path> list(Path folder) throws IOException {
+    private static List<Path> list(Path directory) throws IOException {
         List<Path> paths = new ArrayList<>();
-        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             each.forEach(paths::add);
         }
         paths.sort(null);
@@ -194,11 +196,11 @@ public final class CopySources {
         }
     }
 
-    private void walk(Path folder, String parent, int depth, Visitor visitor) throws IOException {
+    private void walk(Path directory, String parent, int depth, Visitor visitor) throws IOException {
         if (depth > DEPTH_MAX) {
             throw new IOException("directory " + parent + " is nested more than " + DEPTH_MAX + " levels deep");
         }
-        for (Path file : list(folder)) {
+        for (Path file : list(directory)) {
             String path = join(parent, FileNames.decode(file.getFileName()));
             Status status = Status.of(file, LinkOption.NOFOLLOW_LINKS);
             boolean excluded = excludes.matchesPath(path);
@@ -212,11 +214,12 @@ public final class CopySources {
     }
 
     /** An excluded folder is shown after all, before the first thing in it that is not. */
-    private static Visitor visitingParentFirst(Path folder, String folderPath, Status folderStatus, Visitor visitor) {
+    private static Visitor visitingParentFirst(
+            Path directory, String directoryPath, Status directoryStatus, Visitor visitor) {
         AtomicBoolean shown = new AtomicBoolean();
         return (file, path, status) -> {
             if (!shown.getAndSet(true)) {
-                visitor.visit(folder, folderPath, folderStatus);
+                visitor.visit(directory, directoryPath, directoryStatus);
             }
             visitor.visit(file, path, status);
         };

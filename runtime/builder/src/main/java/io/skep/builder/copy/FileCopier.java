@@ -74,7 +74,7 @@ public final class FileCopier {
             if (step.parents()) {
                 copyWithParents(files, source);
             } else if (source.status().isDirectory()) {
-                folder(files, source);
+                directory(files, source);
             } else if (unpack && source.status().isFile() && isArchive(source.path())) {
                 unpack(source.path());
             } else {
@@ -108,11 +108,11 @@ public final class FileCopier {
     /** Returns where a file goes: to the target itself, or into it when it is a folder. */
     private Path destination(String name) throws IOException {
         String path = step.target();
-        Path there = path.endsWith("/") ? folder(path) : SymlinkResolver.resolve(target.path(), path);
+        Path there = path.endsWith("/") ? directory(path) : SymlinkResolver.resolve(target.path(), path);
         if (Files.isDirectory(there, LinkOption.NOFOLLOW_LINKS)) {
             return there.resolve(FileNames.path(name));
         }
-        return folder(inTree(there) + "/..").resolve(there.getFileName());
+        return directory(inTree(there) + "/..").resolve(there.getFileName());
     }
 
     private String inTree(Path place) {
@@ -120,11 +120,11 @@ public final class FileCopier {
     }
 
     /** Returns a folder of the tree, which is made if it is not there. */
-    private Path folder(String path) throws IOException {
-        return folder(path, mode != null && mode.isOctal() ? mode.apply(0, true) : ParentDirectories.MODE);
+    private Path directory(String path) throws IOException {
+        return directory(path, mode != null && mode.isOctal() ? mode.apply(0, true) : ParentDirectories.MODE);
     }
 
-    private Path folder(String path, int madeMode) throws IOException {
+    private Path directory(String path, int madeMode) throws IOException {
         try {
             return ParentDirectories.create(target.path(), path, step.owner().isEmpty() ? null : owner, madeMode);
         } catch (NotDirectoryException e) {
@@ -141,15 +141,15 @@ public final class FileCopier {
         }
     }
 
-    private void folder(CopySources files, Source source) throws IOException {
-        Path to = folder(step.target());
+    private void directory(CopySources files, Source source) throws IOException {
+        Path to = directory(step.target());
         times.put(to, source.status().modified().toInstant());
         files.walk(source, (file, path, status) -> put(file, status, to, path));
     }
 
     /** Copies something to its own path below the target. */
     private void copyWithParents(CopySources files, Source source) throws IOException {
-        Path to = folder(step.target());
+        Path to = directory(step.target());
         if (!source.targetPath().isEmpty()) {
             put(source.path(), source.status(), to, source.targetPath());
         }
@@ -246,13 +246,13 @@ public final class FileCopier {
         return owner == null ? new FileOwner((int) status.uid(), (int) status.gid()) : owner;
     }
 
-    private int modeOf(Status status, boolean isFolder) {
-        return mode == null ? status.mode() & 07777 : mode.apply(status.mode(), isFolder);
+    private int modeOf(Status status, boolean isDirectory) {
+        return mode == null ? status.mode() & 07777 : mode.apply(status.mode(), isDirectory);
     }
 
-    private void applyMetadata(Path path, Status status, boolean isFolder) throws IOException {
+    private void applyMetadata(Path path, Status status, boolean isDirectory) throws IOException {
         FileOwner whom = ownerOf(status);
-        int wanted = modeOf(status, isFolder);
+        int wanted = modeOf(status, isDirectory);
         // A copy mostly has both already.
         Status made = Status.of(path, LinkOption.NOFOLLOW_LINKS);
         if (made.uid() != whom.user() || made.gid() != whom.group() || (made.mode() & 07777) != wanted) {
@@ -271,8 +271,8 @@ public final class FileCopier {
     }
 
     private void unpack(Path archive) throws IOException {
-        Path folder = folder(step.target(), ParentDirectories.MODE);
-        try (ConfinedRoot root = ConfinedRoot.of(folder);
+        Path directory = directory(step.target(), ParentDirectories.MODE);
+        try (ConfinedRoot root = ConfinedRoot.of(directory);
                 InputStream in = new BufferedInputStream(Compression.decompress(Files.newInputStream(archive)))) {
             // Without --chown the archive says it.
             ContainerUser whom = owner == null || step.owner().isEmpty()

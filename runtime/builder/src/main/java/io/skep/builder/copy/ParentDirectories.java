@@ -22,20 +22,20 @@ public final class ParentDirectories {
      * @param owner of what is made; null for root, and the group that the folder above hands down
      */
     public static Path create(Path root, String path, @Nullable FileOwner owner, int mode) throws IOException {
-        Path folder = root;
+        Path directory = root;
         for (Path name : root.relativize(SymlinkResolver.resolve(root, path))) {
-            folder = folder.resolve(name);
-            Status there = Status.find(folder);
+            directory = directory.resolve(name);
+            Status there = Status.find(directory);
             if (there == null) {
-                int handedDown = Status.of(Files.createDirectory(folder)).mode() & SET_GROUP;
+                int handedDown = Status.of(Files.createDirectory(directory)).mode() & SET_GROUP;
                 if (owner != null) {
-                    LinuxFiles.setOwner(folder, owner.user(), owner.group());
+                    LinuxFiles.setOwner(directory, owner.user(), owner.group());
                 }
-                Files.setAttribute(folder, "unix:mode", (mode & 01777) | handedDown);
+                Files.setAttribute(directory, "unix:mode", (mode & 01777) | handedDown);
             } else if (!there.isDirectory()) {
-                throw new NotDirectoryException("/" + root.relativize(folder));
+                throw new NotDirectoryException("/" + root.relativize(directory));
             }
         }
-        return folder;
+        return directory;
     }
 }

@@ -111,7 +111,7 @@ public final class DockerfileLinter {
     /** The instructions seen so far in a stage. */
     private static final class StageState {
         final Map<String, LineRange> once = new HashMap<>();
-        boolean folder;
+        boolean directory;
         boolean shell;
     }
 
@@ -137,7 +137,7 @@ public final class DockerfileLinter {
             switch (keyword) {
                 case "SHELL" -> said.shell = true;
                 case "WORKDIR" -> {
-                    if (!said.folder
+                    if (!said.directory
                             && !each.rest().startsWith("/")
                             && !each.rest().startsWith("$")) {
                         warn(
@@ -146,7 +146,7 @@ public final class DockerfileLinter {
                                 "Relative workdir \"" + each.rest()
                                         + "\" can have unexpected results if the base image changes");
                     }
-                    said.folder = true;
+                    said.directory = true;
                 }
                 case "MAINTAINER" ->
                     warn(
@@ -204,7 +204,7 @@ public final class DockerfileLinter {
         StageState said = new StageState();
         StageState base = stages.get(words.getFirst().toLowerCase(Locale.ROOT));
         if (base != null) {
-            said.folder = base.folder;
+            said.directory = base.directory;
             said.shell = base.shell;
         }
         String name = words.size() == 3 ? words.get(2) : "";

@@ -67,7 +67,7 @@ public record BuildPlan(
                 collect(run.parent(), steps);
                 run.mounts().forEach(mount -> collect(mount.from(), steps));
             }
-            case BuildStep.Mkdir folder -> collect(folder.parent(), steps);
+            case BuildStep.Mkdir directory -> collect(directory.parent(), steps);
             case BuildStep.Copy copy -> {
                 collect(copy.parent(), steps);
                 collect(copy.from(), steps);

@@ -120,9 +120,9 @@ final class MountOptions {
     /**
      * Returns the secret that is meant.
      *
-     * @param folder that its path begins in
+     * @param directory that its path begins in
      */
-    BuildStep.Secret secret(Path folder) {
+    BuildStep.Secret secret(Path directory) {
         String target = get("target");
         String id = get("source").isEmpty() ? get("id") : get("source");
         if (id.isEmpty() && target.isEmpty()) {
@@ -136,7 +136,7 @@ final class MountOptions {
         }
         return new BuildStep.Secret(
                 id,
-                target.isEmpty() ? "" : folder.resolve(target).normalize().toString(),
+                target.isEmpty() ? "" : directory.resolve(target).normalize().toString(),
                 get("env"),
                 get("required").equals("true"),
                 permissions(0400));
@@ -145,14 +145,14 @@ final class MountOptions {
     /**
      * Returns the SSH agent that is meant.
      *
-     * @param folder that its path begins in
+     * @param directory that its path begins in
      * @param number of agents before it
      */
-    BuildStep.SshAgent sshAgent(Path folder, int number) {
+    BuildStep.SshAgent sshAgent(Path directory, int number) {
         String target = get("target").isEmpty() ? "/run/buildkit/ssh_agent." + number : get("target");
         return new BuildStep.SshAgent(
                 get("id").isEmpty() ? "default" : get("id"),
-                folder.resolve(target).normalize().toString(),
+                directory.resolve(target).normalize().toString(),
                 get("required").equals("true"),
                 permissions(0600));
     }

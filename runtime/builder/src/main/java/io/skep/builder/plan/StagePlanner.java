@@ -541,16 +541,16 @@ final class StagePlanner {
         requested.forEach(source -> shown.append(' ').append(RemoteUrl.redactCredentials(source)));
         inlines.forEach(inline -> shown.append(" <<").append(inline.name()));
         shown.append(' ').append(target);
-        Path folder = Path.of("/", image.getString("WorkingDir"));
-        String whole = folder.resolve(target).normalize().toString();
-        boolean asFolder = target.endsWith("/") || target.endsWith("/.") || target.equals(".") || target.isEmpty();
+        Path directory = Path.of("/", image.getString("WorkingDir"));
+        String whole = directory.resolve(target).normalize().toString();
+        boolean asDirectory = target.endsWith("/") || target.endsWith("/.") || target.equals(".") || target.isEmpty();
         files = new BuildStep.Copy(
                 files,
                 from,
                 List.copyOf(sources),
                 List.copyOf(inlines),
                 List.copyOf(fetched),
-                asFolder && !whole.equals("/") ? whole + "/" : whole,
+                asDirectory && !whole.equals("/") ? whole + "/" : whole,
                 owner,
                 mode,
                 copy.excludes().stream().map(each -> expand(each, lines)).toList(),

@@ -86,7 +86,7 @@ public final class LogDrivers {
     private static final String NON_BLOCKING = "non-blocking";
     private static final long BUFFER_BYTES = 1 << 20;
 
-    private final Function<String, Path> folders;
+    private final Function<String, Path> directories;
     private final EventLoopGroup loops;
     private final ExecutorService executor;
     private final Path journal;
@@ -96,8 +96,9 @@ public final class LogDrivers {
      * @param executor virtual threads
      * @param journal the socket of this machine's journal, if it has one
      */
-    public LogDrivers(Function<String, Path> folders, EventLoopGroup loops, ExecutorService executor, Path journal) {
-        this.folders = folders;
+    public LogDrivers(
+            Function<String, Path> directories, EventLoopGroup loops, ExecutorService executor, Path journal) {
+        this.directories = directories;
         this.loops = loops;
         this.executor = executor;
         this.journal = journal;
@@ -247,7 +248,7 @@ public final class LogDrivers {
                 : files(
                         config,
                         CACHE,
-                        folders.apply(container.getId()).resolve("container-cached.log"),
+                        directories.apply(container.getId()).resolve("container-cached.log"),
                         each -> Map.of());
         return new ForwardedLog(copy, destination, server -> new LogConnection(server, loops), executor);
     }
@@ -286,7 +287,7 @@ public final class LogDrivers {
 
     /** Returns where the log of a container is, as users are shown it. */
     public Path file(ContainerRecord container) {
-        return folders.apply(container.getId()).resolve(container.getId() + "-json.log");
+        return directories.apply(container.getId()).resolve(container.getId() + "-json.log");
     }
 
     private static boolean isBlocking(LogConfig config) {

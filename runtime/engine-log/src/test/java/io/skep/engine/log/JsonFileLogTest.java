@@ -41,7 +41,7 @@ final class JsonFileLogTest {
     private static final Instant START = Instant.parse("2026-01-02T03:04:05.600000007Z");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static Map<String, String> details(ContainerRecord container) {
         return container.getConfig().getLabelsMap();
@@ -65,7 +65,7 @@ final class JsonFileLogTest {
     }
 
     private Path path() {
-        return folder.resolve("x-json.log");
+        return directory.resolve("x-json.log");
     }
 
     @Test
@@ -127,7 +127,7 @@ final class JsonFileLogTest {
     @Test
     void readWithoutFollowStopsAtInitialEnd() throws Exception {
         for (int filesMax : new int[] {1, 3}) {
-            Path path = folder.resolve(filesMax + "-json.log");
+            Path path = directory.resolve(filesMax + "-json.log");
             try (JsonFileLog log = new JsonFileLog(path, 1000, filesMax, false, JsonFileLogTest::details)) {
                 log.write(IntStream.range(0, 10).mapToObj(JsonFileLogTest::line).toList());
                 for (long tail : new long[] {-1, 3}) {
@@ -158,7 +158,7 @@ final class JsonFileLogTest {
     @Test
     void readsAcrossRotatedAndCompressedFiles() throws Exception {
         for (boolean compress : new boolean[] {false, true}) {
-            Path path = folder.resolve(compress + "-json.log");
+            Path path = directory.resolve(compress + "-json.log");
             try (JsonFileLog log = new JsonFileLog(path, 400, 4, compress, JsonFileLogTest::details)) {
                 for (int i = 0; i < 40; i++) {
                     log.write(List.of(line(i)));
@@ -180,7 +180,7 @@ final class JsonFileLogTest {
     @Timeout(60)
     void followerSeesEachLineOnceAcrossRotations() throws Exception {
         for (int filesMax : new int[] {1, 3}) {
-            Path path = folder.resolve(filesMax + "-json.log");
+            Path path = directory.resolve(filesMax + "-json.log");
             try (JsonFileLog log = new JsonFileLog(path, 2000, filesMax, false, JsonFileLogTest::details)) {
                 log.containerStarted(ContainerRecord.getDefaultInstance());
                 BlockingQueue<String> seen = new LinkedBlockingQueue<>();
@@ -274,9 +274,9 @@ final class JsonFileLogTest {
 
     @Test
     void resumesAfterDiskFull() throws Exception {
-        mount("mount", "-t", "tmpfs", "-o", "size=16k", "tmpfs", folder.toString());
+        mount("mount", "-t", "tmpfs", "-o", "size=16k", "tmpfs", directory.toString());
         try {
-            Path filling = Files.write(folder.resolve("filling"), new byte[8192]);
+            Path filling = Files.write(directory.resolve("filling"), new byte[8192]);
             try (JsonFileLog log = new JsonFileLog(path(), 8000, 3, true, JsonFileLogTest::details)) {
                 int number = 0;
                 while (Files.size(path()) < 8000) {
@@ -291,7 +291,7 @@ final class JsonFileLogTest {
                 assertThat(read(log, ALL)).isEqualTo(lines(0, number + 1));
             }
         } finally {
-            mount("umount", "-l", folder.toString());
+            mount("umount", "-l", directory.toString());
         }
     }
 

@@ -63,7 +63,7 @@ final class LogDriversTest {
     private static final byte[] HUNDRED = "x".repeat(100).getBytes(StandardCharsets.US_ASCII);
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -93,14 +93,14 @@ final class LogDriversTest {
     }
 
     private LogDrivers drivers(Path journal) throws IOException {
-        Path containers = Files.createTempDirectory(folder, "containers");
+        Path containers = Files.createTempDirectory(directory, "containers");
         Files.createDirectory(containers.resolve(ID));
         return new LogDrivers(containers::resolve, loops, executor, journal);
     }
 
     /** Opens the log of a container that has just started. */
     private ContainerLog begun(ContainerRecord container) throws IOException {
-        LogDrivers drivers = drivers(folder);
+        LogDrivers drivers = drivers(directory);
         drivers.check(container.getHostConfig().getLogConfig());
         ContainerLog log = drivers.open(container);
         log.containerStarted(container);
@@ -173,7 +173,7 @@ final class LogDriversTest {
                     .isInstanceOf(EngineException.class)
                     .hasMessageContaining(each.getLast());
         }
-        assertThatThrownBy(() -> drivers(folder.resolve("none"))
+        assertThatThrownBy(() -> drivers(directory.resolve("none"))
                         .check(container("journald").getHostConfig().getLogConfig()))
                 .hasMessageStartingWith("journald is not enabled on this host");
     }
@@ -350,7 +350,7 @@ final class LogDriversTest {
         ContainerRecord container = container(
                 "syslog",
                 "syslog-address=tcp+tls://localhost:" + port,
-                "syslog-tls-ca-cert=" + folder.resolve("cert.pem"),
+                "syslog-tls-ca-cert=" + directory.resolve("cert.pem"),
                 "syslog-format=rfc5424",
                 "tag=t");
         // The first attempts may come before the server listens: the line waits.
@@ -369,8 +369,8 @@ final class LogDriversTest {
 
     private Process run(String... command) throws IOException {
         return new ProcessBuilder(command)
-                .directory(folder.toFile())
-                .redirectError(folder.resolve("errors").toFile())
+                .directory(directory.toFile())
+                .redirectError(directory.resolve("errors").toFile())
                 .start();
     }
 

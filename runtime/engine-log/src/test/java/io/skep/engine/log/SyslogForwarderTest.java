@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SyslogForwarderTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void sendsRfc5424Message() throws Exception {
@@ -42,7 +42,7 @@ class SyslogForwarderTest {
     @Test
     @Timeout(30)
     void neverBlocksWhenSyslogIsDown() throws Exception {
-        Path socket = folder.resolve("syslog");
+        Path socket = directory.resolve("syslog");
         try (SyslogForwarder forwarder = new SyslogForwarder("unix://" + socket, "oak", "skep-audit");
                 ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             String padding = "x".repeat(1000);

@@ -176,8 +176,8 @@ public final class ContainerFiles {
     /** What the kernel shows in /proc, /sys and /dev are no files of the container. */
     private static LongPredicate withoutKernelFiles(ConfinedRoot root) throws IOException {
         Set<Long> hollow = new HashSet<>();
-        for (String folder : List.of("proc", "sys", "dev")) {
-            try (Entry place = root.entry(folder, false)) {
+        for (String directory : List.of("proc", "sys", "dev")) {
+            try (Entry place = root.entry(directory, false)) {
                 hollow.add(Status.of(place.path(), LinkOption.NOFOLLOW_LINKS).fileSystem());
             } catch (NoSuchFileException | NotDirectoryException e) {
                 // Then there is nothing to leave out.
@@ -207,13 +207,13 @@ public final class ContainerFiles {
         at(
                 path,
                 root -> {
-                    int folder = root.open(ConfinedRoot.clean(path), LinuxFiles.O_PATH);
+                    int directory = root.open(ConfinedRoot.clean(path), LinuxFiles.O_PATH);
                     try {
-                        if (!Files.isDirectory(ConfinedRoot.path(folder))) {
+                        if (!Files.isDirectory(ConfinedRoot.path(directory))) {
                             throw EngineException.invalid("extraction point is not a directory");
                         }
                     } finally {
-                        LinuxFiles.close(folder);
+                        LinuxFiles.close(directory);
                     }
                     TreeArchive.extract(root, ConfinedRoot.clean(path), archive, noOverwriteDirNonDir, owner);
                     return true;
@@ -262,9 +262,10 @@ public final class ContainerFiles {
         return changes;
     }
 
-    private static void collect(Path folder, List<Path> lower, String at, List<FileChange> changes) throws IOException {
+    private static void collect(Path directory, List<Path> lower, String at, List<FileChange> changes)
+            throws IOException {
         List<Path> names = new ArrayList<>();
-        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             each.forEach(names::add);
         }
         names.sort(null);

@@ -34,7 +34,7 @@ final class ContainerStatsCollector {
     private static final long UNLIMITED = 1L << 62;
     private static final String OOM_KILLS = "oom_kill";
 
-    private final Map<String, Path> folders = new HashMap<>();
+    private final Map<String, Path> directories = new HashMap<>();
     private final boolean unified;
     private final int pid;
 
@@ -49,11 +49,11 @@ final class ContainerStatsCollector {
             String under = fields[2].startsWith("/") ? fields[2].substring(1) : fields[2];
             for (String controller : fields[1].split(",", -1)) {
                 if (controller.isEmpty()) {
-                    folders.put("", GROUPS.resolve(under));
+                    directories.put("", GROUPS.resolve(under));
                 } else if (!controller.startsWith("name=")) {
                     onlyUnified = false;
                     Path together = GROUPS.resolve(fields[1]);
-                    folders.put(
+                    directories.put(
                             controller,
                             (Files.isDirectory(together) ? together : GROUPS.resolve(controller)).resolve(under));
                 }
@@ -122,7 +122,7 @@ final class ContainerStatsCollector {
     // ---- reading
 
     private Path file(String controller, String name) {
-        return folders.getOrDefault(unified ? "" : controller, GROUPS).resolve(name);
+        return directories.getOrDefault(unified ? "" : controller, GROUPS).resolve(name);
     }
 
     /** Returns a number, 0 for {@code max} and for what is not counted. */

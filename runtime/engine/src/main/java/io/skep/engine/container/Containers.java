@@ -463,12 +463,12 @@ public final class Containers {
      */
     public @Nullable Path networkFiles(Container container) {
         String mode = container.record().getHostConfig().getNetworkMode();
-        Path folder = context.records()
+        Path directory = context.records()
                 .directory(
                         mode.startsWith(HostConfigValidator.CONTAINER_MODE_PREFIX)
                                 ? mode.substring(HostConfigValidator.CONTAINER_MODE_PREFIX.length())
                                 : container.id());
-        return Files.exists(folder.resolve("resolv.conf")) ? folder : null;
+        return Files.exists(directory.resolve("resolv.conf")) ? directory : null;
     }
 
     public void rename(Container container, String name) {

@@ -154,11 +154,11 @@ public final class Exec {
     }
 
     private void launch() {
-        Path folder = folder(context, container.id(), id);
+        Path directory = directory(context, container.id(), id);
         try {
             Any process = container.execProcessSpec(config);
-            Streams streams = Streams.of(folder, config.getAttachStdin(), config.getTty());
-            Files.createDirectories(folder);
+            Streams streams = Streams.of(directory, config.getAttachStdin(), config.getTty());
+            Files.createDirectories(directory);
             for (String pipe : List.of(streams.stdin(), streams.stdout(), streams.stderr())) {
                 if (!pipe.isEmpty()) {
                     LinuxFiles.makeFifo(Path.of(pipe));
@@ -226,7 +226,7 @@ public final class Exec {
             if (input != null) {
                 input.close();
             }
-            AtomicFiles.deleteTree(folder(context, container.id(), id));
+            AtomicFiles.deleteTree(directory(context, container.id(), id));
         } catch (Exception e) {
             LOG.warn("exec {}: failed to close pipes: {}", id, e.getMessage());
         } finally {
@@ -237,7 +237,7 @@ public final class Exec {
         launched.countDown();
     }
 
-    private static Path folder(ContainerContext parts, String containerId, String execId) {
+    private static Path directory(ContainerContext parts, String containerId, String execId) {
         return parts.pipeDirectory().resolve(containerId).resolve(execId);
     }
 
@@ -315,15 +315,15 @@ public final class Exec {
         ContainerdTasks tasks =
                 new ContainerdTasks(parts.containerd(), parts.runtimes().callTimeout());
         for (String execId : execsOf(parts, containerId)) {
-            Path folder = folder(parts, containerId, execId);
+            Path directory = directory(parts, containerId, execId);
             if (tasks.get(containerId, execId).isEmpty()) {
-                AtomicFiles.deleteTree(folder);
+                AtomicFiles.deleteTree(directory);
                 continue;
             }
             List<AutoCloseable> pipes = new ArrayList<>();
             for (String stream : List.of("stdout", "stderr")) {
-                if (Files.exists(folder.resolve(stream))) {
-                    pipes.add(parts.pipes().read(folder.resolve(stream), new Pipes.Sink() {
+                if (Files.exists(directory.resolve(stream))) {
+                    pipes.add(parts.pipes().read(directory.resolve(stream), new Pipes.Sink() {
                         @Override
                         public void accept(byte[] bytes, int length) {
                             // Whoever wanted it went with the former engine.
@@ -343,7 +343,7 @@ public final class Exec {
                     for (AutoCloseable pipe : pipes) {
                         pipe.close();
                     }
-                    AtomicFiles.deleteTree(folder);
+                    AtomicFiles.deleteTree(directory);
                 } catch (InterruptedException e) {
                     LOG.debug("exec {}: exit handling deferred to the next engine start", execId);
                 } catch (Exception e) {
@@ -354,11 +354,11 @@ public final class Exec {
     }
 
     private static List<String> execsOf(ContainerContext parts, String containerId) throws IOException {
-        Path folder = parts.pipeDirectory().resolve(containerId);
-        if (!Files.isDirectory(folder)) {
+        Path directory = parts.pipeDirectory().resolve(containerId);
+        if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (var each = Files.list(folder)) {
+        try (var each = Files.list(directory)) {
             return each.filter(Files::isDirectory)
                     .map(path -> path.getFileName().toString())
                     .toList();

@@ -81,8 +81,8 @@ final class InitLayer {
     private static byte[] archive() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (TarArchiveOutputStream archive = new TarArchiveOutputStream(bytes)) {
-            for (String folder : DIRECTORIES) {
-                put(archive, new TarArchiveEntry(folder));
+            for (String directory : DIRECTORIES) {
+                put(archive, new TarArchiveEntry(directory));
             }
             for (String file : FILES) {
                 TarArchiveEntry entry = new TarArchiveEntry(file);

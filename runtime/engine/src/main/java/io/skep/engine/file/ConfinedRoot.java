@@ -29,8 +29,8 @@ public final class ConfinedRoot implements Closeable {
         this.fd = fd;
     }
 
-    public static ConfinedRoot of(Path folder) throws IOException {
-        return new ConfinedRoot(LinuxFiles.open(folder, LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY));
+    public static ConfinedRoot of(Path directory) throws IOException {
+        return new ConfinedRoot(LinuxFiles.open(directory, LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY));
     }
 
     /** Returns the folder that another was opened as. */

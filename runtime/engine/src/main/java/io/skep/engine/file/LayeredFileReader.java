@@ -81,15 +81,15 @@ public final class LayeredFileReader {
         }
         int slash = path.lastIndexOf('/');
         List<Path> stack = new ArrayList<>();
-        for (Path folder : stack(path.substring(0, Math.max(0, slash)))) {
-            if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+        for (Path directory : stack(path.substring(0, Math.max(0, slash)))) {
+            if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
                 break;
             }
-            Path file = folder.resolve(FileNames.path(path.substring(slash + 1)));
+            Path file = directory.resolve(FileNames.path(path.substring(slash + 1)));
             if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
                 stack.add(file);
             }
-            if (TreeArchive.isOpaque(folder)) {
+            if (TreeArchive.isOpaque(directory)) {
                 break;
             }
         }

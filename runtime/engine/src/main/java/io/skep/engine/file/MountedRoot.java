@@ -28,10 +28,10 @@ public final class MountedRoot implements Closeable {
     /**
      * Mounts a file system.
      *
-     * @param folder where such mounts are made
+     * @param directory where such mounts are made
      */
-    public static MountedRoot of(Path folder, List<Mount> rootfs, boolean readOnly) throws IOException {
-        Path target = folder.resolve(UUID.randomUUID().toString());
+    public static MountedRoot of(Path directory, List<Mount> rootfs, boolean readOnly) throws IOException {
+        Path target = directory.resolve(UUID.randomUUID().toString());
         Files.createDirectories(target);
         try {
             HostMounts.mount(rootfs, target, readOnly);
@@ -45,11 +45,11 @@ public final class MountedRoot implements Closeable {
     }
 
     /** Takes away what was left mounted. */
-    public static void unmountStale(Path folder) throws IOException {
-        if (!Files.isDirectory(folder)) {
+    public static void unmountStale(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
             return;
         }
-        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             for (Path left : each) {
                 LinuxFiles.unmount(left, LinuxFiles.MNT_DETACH);
                 Files.deleteIfExists(left);

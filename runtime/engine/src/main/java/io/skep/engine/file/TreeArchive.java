@@ -158,8 +158,8 @@ public final class TreeArchive {
     // ---- files to archive
 
     /** Whether a folder of an overlay hides what the layers below have in it. */
-    static boolean isOpaque(Path folder) throws IOException {
-        return Arrays.equals(YES, LinuxFiles.extendedAttribute(folder, "trusted.overlay.opaque"));
+    static boolean isOpaque(Path directory) throws IOException {
+        return Arrays.equals(YES, LinuxFiles.extendedAttribute(directory, "trusted.overlay.opaque"));
     }
 
     private record Inode(long fileSystem, long number) {}
@@ -182,18 +182,18 @@ public final class TreeArchive {
             this.chunk = chunk;
         }
 
-        void write(int folder, String name, String entryName, int depth) throws IOException {
-            FileStatus found = FileStatus.find(folder, name);
+        void write(int directory, String name, String entryName, int depth) throws IOException {
+            FileStatus found = FileStatus.find(directory, name);
             if (found == null) {
                 // Deleted since its folder was listed.
                 return;
             }
             Status status = Status.of(found);
             switch (status.kind()) {
-                case DIRECTORY -> folder(status, folder, name, entryName, depth);
-                case FILE -> file(status, folder, name, entryName);
+                case DIRECTORY -> directory(status, directory, name, entryName, depth);
+                case FILE -> file(status, directory, name, entryName);
                 case LINK -> {
-                    String target = FileNames.decode(Files.readSymbolicLink(new Entry(folder, name).path()));
+                    String target = FileNames.decode(Files.readSymbolicLink(new Entry(directory, name).path()));
                     put(status, entryName, TarConstants.LF_SYMLINK, target);
                 }
                 case BLOCK_DEVICE -> put(status, entryName, TarConstants.LF_BLK, "");
@@ -216,13 +216,14 @@ public final class TreeArchive {
             tar.begin(status, name, kind, target, NOTHING);
         }
 
-        private void folder(Status status, int folder, String name, String entryName, int depth) throws IOException {
+        private void directory(Status status, int directory, String name, String entryName, int depth)
+                throws IOException {
             if (depth > DEPTH_MAX) {
                 throw new IOException(entryName + ": nested more than " + DEPTH_MAX + " directories deep");
             }
             if (!entryName.isEmpty()) {
                 put(status, entryName + "/", TarConstants.LF_DIR, "");
-                if (isLayer && isOpaque(new Entry(folder, name).path())) {
+                if (isLayer && isOpaque(new Entry(directory, name).path())) {
                     put(status, entryName + "/" + WHITEOUT + WHITEOUT + ".opq", TarConstants.LF_NORMAL, "");
                 }
             }
@@ -232,7 +233,7 @@ public final class TreeArchive {
             int fd;
             try {
                 fd = LinuxFiles.openUnder(
-                        folder,
+                        directory,
                         name.isEmpty() ? "." : name,
                         LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY | LinuxFiles.O_NOFOLLOW);
             } catch (LinuxException e) {
@@ -251,7 +252,7 @@ public final class TreeArchive {
             }
         }
 
-        private void file(Status before, int folder, String name, String entryName) throws IOException {
+        private void file(Status before, int directory, String name, String entryName) throws IOException {
             Inode inode = new Inode(before.fileSystem(), before.inode());
             String known = before.links() > 1 ? linked.putIfAbsent(inode, entryName) : null;
             if (known != null) {
@@ -261,7 +262,7 @@ public final class TreeArchive {
             int fd;
             try {
                 fd = LinuxFiles.openUnder(
-                        folder, name, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK | LinuxFiles.O_NOFOLLOW);
+                        directory, name, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK | LinuxFiles.O_NOFOLLOW);
             } catch (LinuxException e) {
                 throw ConfinedRoot.translate(e, entryName);
             }
@@ -338,12 +339,12 @@ public final class TreeArchive {
      * Unpacks an archive.
      *
      * @param root under which every name and link is resolved
-     * @param folder path under the root where the archive is unpacked
+     * @param directory path under the root where the archive is unpacked
      * @param noOverwriteDirNonDir whether a folder may not take the place of another file, nor the other way round
      */
-    public static void extract(ConfinedRoot root, String folder, InputStream in, boolean noOverwriteDirNonDir)
+    public static void extract(ConfinedRoot root, String directory, InputStream in, boolean noOverwriteDirNonDir)
             throws IOException {
-        extract(root, folder, in, noOverwriteDirNonDir, null);
+        extract(root, directory, in, noOverwriteDirNonDir, null);
     }
 
     /**
@@ -353,14 +354,14 @@ public final class TreeArchive {
      */
     public static void extract(
             ConfinedRoot root,
-            String folder,
+            String directory,
             InputStream in,
             boolean noOverwriteDirNonDir,
             @Nullable ContainerUser owner)
             throws IOException {
         TarArchiveInputStream tar = entries(in);
-        Map<String, FileTime> folderTimes = new HashMap<>();
-        try (ParentDirectoryCache last = new ParentDirectoryCache(root, folder)) {
+        Map<String, FileTime> directoryTimes = new HashMap<>();
+        try (ParentDirectoryCache last = new ParentDirectoryCache(root, directory)) {
             TarArchiveEntry entry;
             while ((entry = next(tar)) != null) {
                 if (owner != null) {
@@ -372,13 +373,13 @@ public final class TreeArchive {
                 if (given.contains("..") && List.of(given.split("/", -1)).contains("..")) {
                     throw EngineException.invalid("invalid tar archive: entry name contains \"..\": " + given);
                 }
-                extract(root, folder, last.place(name), entry, tar, noOverwriteDirNonDir);
+                extract(root, directory, last.place(name), entry, tar, noOverwriteDirNonDir);
                 if (entry.isDirectory()) {
-                    folderTimes.put(ConfinedRoot.clean(folder + "/" + name), entry.getLastModifiedTime());
+                    directoryTimes.put(ConfinedRoot.clean(directory + "/" + name), entry.getLastModifiedTime());
                 }
             }
         }
-        for (Map.Entry<String, FileTime> each : folderTimes.entrySet()) {
+        for (Map.Entry<String, FileTime> each : directoryTimes.entrySet()) {
             try (Entry place = root.entry(each.getKey(), false)) {
                 LinuxFiles.setModified(place.path(), each.getValue().toInstant());
             }
@@ -403,9 +404,9 @@ public final class TreeArchive {
     }
 
     /** Makes an empty folder or file, and the folders on the way to it. */
-    static void createMountPoint(ConfinedRoot root, String path, boolean folder) throws IOException {
-        createParents(root, "", folder ? path + "/." : path);
-        if (!folder) {
+    static void createMountPoint(ConfinedRoot root, String path, boolean directory) throws IOException {
+        createParents(root, "", directory ? path + "/." : path);
+        if (!directory) {
             try (Entry place = root.entry(path, false)) {
                 Files.createFile(place.path());
             }
@@ -453,28 +454,28 @@ public final class TreeArchive {
     }
 
     /** Returns the place of an entry, in a folder that is made when the archive does not name it itself. */
-    private static Entry resolveEntry(ConfinedRoot root, String folder, String name) throws IOException {
-        String whole = ConfinedRoot.clean(folder + "/" + name);
+    private static Entry resolveEntry(ConfinedRoot root, String directory, String name) throws IOException {
+        String whole = ConfinedRoot.clean(directory + "/" + name);
         try {
             return root.entry(whole, false);
         } catch (NoSuchFileException e) {
-            createParents(root, folder, name);
+            createParents(root, directory, name);
             return root.entry(whole, false);
         }
     }
 
     /** Makes the folders that an archive does not name itself. */
-    private static void createParents(ConfinedRoot root, String folder, String name) throws IOException {
+    private static void createParents(ConfinedRoot root, String directory, String name) throws IOException {
         int slash = name.lastIndexOf('/');
         if (slash < 0) {
             return;
         }
         String parent = name.substring(0, slash);
         try {
-            LinuxFiles.close(root.open(ConfinedRoot.clean(folder + "/" + parent), LinuxFiles.O_PATH));
+            LinuxFiles.close(root.open(ConfinedRoot.clean(directory + "/" + parent), LinuxFiles.O_PATH));
         } catch (NoSuchFileException e) {
-            createParents(root, folder, parent);
-            try (Entry place = root.entry(ConfinedRoot.clean(folder + "/" + parent), false)) {
+            createParents(root, directory, parent);
+            try (Entry place = root.entry(ConfinedRoot.clean(directory + "/" + parent), false)) {
                 Files.createDirectory(place.path());
                 Files.setAttribute(place.path(), "unix:mode", 0755, LinkOption.NOFOLLOW_LINKS);
             } catch (FileAlreadyExistsException exists) {
@@ -486,7 +487,7 @@ public final class TreeArchive {
 
     private static void extract(
             ConfinedRoot root,
-            String folder,
+            String directory,
             Entry place,
             TarArchiveEntry entry,
             TarArchiveInputStream tar,
@@ -512,7 +513,7 @@ public final class TreeArchive {
         } else if (entry.isSymbolicLink()) {
             Files.createSymbolicLink(path, FileNames.path(name(entry.getLinkName())));
         } else if (entry.isLink()) {
-            try (Entry target = root.entry(ConfinedRoot.clean(folder + "/" + name(entry.getLinkName())), false)) {
+            try (Entry target = root.entry(ConfinedRoot.clean(directory + "/" + name(entry.getLinkName())), false)) {
                 Files.createLink(path, target.path());
             }
             return;
@@ -546,16 +547,16 @@ public final class TreeArchive {
             throws IOException {
         FileStatus there = place.find();
         if (there != null) {
-            boolean isFolder = Status.of(there).isDirectory();
-            if (noOverwriteDirNonDir && isFolder && !entry.isDirectory()) {
+            boolean isDirectory = Status.of(there).isDirectory();
+            if (noOverwriteDirNonDir && isDirectory && !entry.isDirectory()) {
                 throw EngineException.invalid("cannot overwrite directory \"" + place.name()
                         + "\" with non-directory \"" + entry.getName() + "\"");
             }
-            if (noOverwriteDirNonDir && !isFolder && entry.isDirectory()) {
+            if (noOverwriteDirNonDir && !isDirectory && entry.isDirectory()) {
                 throw EngineException.invalid("cannot overwrite non-directory \"" + place.name()
                         + "\" with directory \"" + entry.getName() + "\"");
             }
-            if (!(isFolder && entry.isDirectory())) {
+            if (!(isDirectory && entry.isDirectory())) {
                 delete(place);
             }
         }
@@ -626,9 +627,9 @@ public final class TreeArchive {
         if (LinuxFiles.deleteUnder(place.directoryFd(), place.name())) {
             return;
         }
-        try (DirectoryStream<Path> folder =
+        try (DirectoryStream<Path> directory =
                 Files.newDirectoryStream(ConfinedRoot.path(place.directoryFd()).resolve("."))) {
-            if (!(folder instanceof SecureDirectoryStream<Path> secure)) {
+            if (!(directory instanceof SecureDirectoryStream<Path> secure)) {
                 throw new IOException(
                         "failed to delete directory: SecureDirectoryStream is not supported on this system");
             }
@@ -636,19 +637,20 @@ public final class TreeArchive {
         }
     }
 
-    private static void delete(SecureDirectoryStream<Path> folder, Path name) throws IOException {
-        boolean isFolder = folder.getFileAttributeView(name, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+    private static void delete(SecureDirectoryStream<Path> directory, Path name) throws IOException {
+        boolean isDirectory = directory
+                .getFileAttributeView(name, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
                 .readAttributes()
                 .isDirectory();
-        if (!isFolder) {
-            folder.deleteFile(name);
+        if (!isDirectory) {
+            directory.deleteFile(name);
             return;
         }
-        try (SecureDirectoryStream<Path> in = folder.newDirectoryStream(name, LinkOption.NOFOLLOW_LINKS)) {
+        try (SecureDirectoryStream<Path> in = directory.newDirectoryStream(name, LinkOption.NOFOLLOW_LINKS)) {
             for (Path each : in) {
                 delete(in, each.getFileName());
             }
         }
-        folder.deleteDirectory(name);
+        directory.deleteDirectory(name);
     }
 }

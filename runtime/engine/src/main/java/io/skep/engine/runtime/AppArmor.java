@@ -164,15 +164,15 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
     /**
      * Returns the default rules as a profile of that name.
      *
-     * @param folder where the host has what profiles include
+     * @param directory where the host has what profiles include
      */
-    public static String text(String profile, Path folder) {
+    public static String text(String profile, Path directory) {
         // Under ABIs after 4.0, the rule "network" does not include unix sockets.
-        String abi = Files.exists(folder.resolve("abi/3.0")) ? "abi <abi/3.0>,\n" : "";
+        String abi = Files.exists(directory.resolve("abi/3.0")) ? "abi <abi/3.0>,\n" : "";
         return abi
-                + included(folder, "tunables/global").orElse("@{PROC}=/proc/")
+                + included(directory, "tunables/global").orElse("@{PROC}=/proc/")
                 + "\nprofile " + profile + " flags=(attach_disconnected,mediate_deleted) {\n"
-                + included(folder, "abstractions/base").orElse("") + "\n" + peerRules() + RULES;
+                + included(directory, "abstractions/base").orElse("") + "\n" + peerRules() + RULES;
     }
 
     /** Containers that share a PID namespace may have either profile. The kernel sorts a stack by name. */
@@ -187,7 +187,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
         return rules.toString();
     }
 
-    private static Optional<String> included(Path folder, String name) {
-        return Files.exists(folder.resolve(name)) ? Optional.of("#include <" + name + ">") : Optional.empty();
+    private static Optional<String> included(Path directory, String name) {
+        return Files.exists(directory.resolve(name)) ? Optional.of("#include <" + name + ">") : Optional.empty();
     }
 }

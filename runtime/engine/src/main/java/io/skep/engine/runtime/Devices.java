@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 
 /** Resolves the host devices that are passed to a container. */
 public final class Devices {
-    private static final Path FOLDER = Path.of("/dev");
+    private static final Path DIRECTORY = Path.of("/dev");
     private static final Set<String> NOT_FOR_CONTAINERS =
             Set.of("pts", "shm", "fd", "mqueue", ".lxc", ".lxd-mounts", ".udev", "console", "hugepages");
     private static final Pattern RULE = Pattern.compile("([acb]) ([0-9]+|\\*):([0-9]+|\\*) ([rwm]{1,3})");
@@ -70,7 +70,7 @@ public final class Devices {
         List<Device> all = new ArrayList<>();
         if (host.getPrivileged()) {
             try {
-                collect(FOLDER, FOLDER.toString(), "rwm", all);
+                collect(DIRECTORY, DIRECTORY.toString(), "rwm", all);
             } catch (IOException e) {
                 throw EngineException.internal("failed to list host devices: " + e.getMessage(), e);
             }
@@ -147,11 +147,11 @@ public final class Devices {
         }
     }
 
-    private static void collect(Path folder, String target, String access, List<Device> all) throws IOException {
-        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+    private static void collect(Path directory, String target, String access, List<Device> all) throws IOException {
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             for (Path path : each) {
                 String name = path.getFileName().toString();
-                if (folder.equals(FOLDER) && NOT_FOR_CONTAINERS.contains(name)) {
+                if (directory.equals(DIRECTORY) && NOT_FOR_CONTAINERS.contains(name)) {
                     continue;
                 }
                 if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {

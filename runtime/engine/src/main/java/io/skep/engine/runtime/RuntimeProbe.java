@@ -24,29 +24,29 @@ final class RuntimeProbe {
     private static final String NAME = "skep-trial";
 
     private final String program;
-    private final Path folder;
+    private final Path directory;
 
-    private RuntimeProbe(String program, Path folder) {
+    private RuntimeProbe(String program, Path directory) {
         this.program = program;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /**
      * Makes a container and takes it away.
      *
-     * @param folder is made, and gone afterwards; where programs can be started from
+     * @param directory is made, and gone afterwards; where programs can be started from
      * @param controlGroupParent what the container's control group is made in
      */
-    static boolean succeeds(String program, Path folder, String controlGroupParent) throws InterruptedException {
+    static boolean succeeds(String program, Path directory, String controlGroupParent) throws InterruptedException {
         try {
-            AtomicFiles.deleteTree(folder);
-            Path root = Files.createDirectories(folder.resolve("rootfs"));
+            AtomicFiles.deleteTree(directory);
+            Path root = Files.createDirectories(directory.resolve("rootfs"));
             Files.createFile(
                     root.resolve("program"),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            Files.write(folder.resolve("config.json"), OciSpecification.json(specification(controlGroupParent)));
-            RuntimeProbe trial = new RuntimeProbe(SearchPath.find(program).orElse(program), folder);
-            boolean made = trial.run("create", "--bundle", folder.toString(), NAME);
+            Files.write(directory.resolve("config.json"), OciSpecification.json(specification(controlGroupParent)));
+            RuntimeProbe trial = new RuntimeProbe(SearchPath.find(program).orElse(program), directory);
+            boolean made = trial.run("create", "--bundle", directory.toString(), NAME);
             if (!made) {
                 LOG.info(
                         "runtime {} cannot create containers on this host: {}",
@@ -59,21 +59,21 @@ final class RuntimeProbe {
             return false;
         } finally {
             try {
-                AtomicFiles.deleteTree(folder);
+                AtomicFiles.deleteTree(directory);
             } catch (IOException e) {
-                LOG.warn("failed to remove {}: {}", folder, e.getMessage());
+                LOG.warn("failed to remove {}: {}", directory, e.getMessage());
             }
         }
     }
 
     private Path output() {
-        return folder.resolve("output");
+        return directory.resolve("output");
     }
 
     /** Its output goes to a file: what is made inherits it, and would hold a pipe open. */
     private boolean run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(
-                List.of(program, "--root", folder.resolve("state").toString()));
+                List.of(program, "--root", directory.resolve("state").toString()));
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command)
                 .redirectInput(new File("/dev/null"))

@@ -78,15 +78,15 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
      * Returns the same runtimes with crun as the default if it works on this machine: it starts a container with a
      * third less CPU than runc.
      *
-     * @param folder is made for a trial, and gone afterwards
+     * @param directory is made for a trial, and gone afterwards
      * @param controlGroupParent what those of containers are made in
      */
-    public Runtimes preferringCrun(Path folder, String controlGroupParent) throws InterruptedException {
+    public Runtimes preferringCrun(Path directory, String controlGroupParent) throws InterruptedException {
         String program = paths.get(CRUN);
         if (program == null
                 || defaultName.equals(CRUN)
                 || incompatible.contains(CRUN)
-                || !RuntimeProbe.succeeds(program, folder, controlGroupParent)) {
+                || !RuntimeProbe.succeeds(program, directory, controlGroupParent)) {
             return this;
         }
         return new Runtimes(paths, CRUN, incompatible, callTimeout);

@@ -22,10 +22,10 @@ public final class SharedMemory {
     private SharedMemory() {}
 
     /** Returns what is mounted at {@code /dev/shm}; nothing for a container that shares none. */
-    public static List<OciMount> activate(Path folder, ContainerRecord container) throws IOException {
+    public static List<OciMount> activate(Path directory, ContainerRecord container) throws IOException {
         HostConfig host = container.getHostConfig();
         if (host.getIpcMode().equals("shareable")) {
-            Path own = folder.resolve(container.getId());
+            Path own = directory.resolve(container.getId());
             Files.createDirectories(own);
             LinuxFiles.unmount(own, LinuxFiles.MNT_DETACH);
             HostMounts.mount(
@@ -37,7 +37,7 @@ public final class SharedMemory {
         }
         if (host.getIpcMode().startsWith(HostConfigValidator.CONTAINER_MODE_PREFIX)) {
             Path others =
-                    folder.resolve(host.getIpcMode().substring(HostConfigValidator.CONTAINER_MODE_PREFIX.length()));
+                    directory.resolve(host.getIpcMode().substring(HostConfigValidator.CONTAINER_MODE_PREFIX.length()));
             if (!Files.isDirectory(others)) {
                 throw EngineException.conflict(
                         "cannot join IPC of a container that is not shareable: create it with --ipc shareable");
@@ -51,13 +51,13 @@ public final class SharedMemory {
         return List.of(new OciMount("/dev/shm", "bind", source.toString(), List.of("rbind", "rprivate")));
     }
 
-    public static void deactivate(Path folder, ContainerRecord container) {
+    public static void deactivate(Path directory, ContainerRecord container) {
         if (!container.getHostConfig().getIpcMode().equals("shareable")) {
             return;
         }
         try {
-            LinuxFiles.unmount(folder.resolve(container.getId()), LinuxFiles.MNT_DETACH);
-            Files.deleteIfExists(folder.resolve(container.getId()));
+            LinuxFiles.unmount(directory.resolve(container.getId()), LinuxFiles.MNT_DETACH);
+            Files.deleteIfExists(directory.resolve(container.getId()));
         } catch (IOException e) {
             LOG.warn("container {}: failed to unmount shared memory: {}", container.getName(), e.getMessage());
         }

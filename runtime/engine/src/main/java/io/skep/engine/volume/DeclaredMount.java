@@ -47,9 +47,9 @@ record DeclaredMount(Path target, String type, String options, Path sourceFile) 
                 add(all, target, fields[2], fields.length > 3 ? fields[3] : "", table);
             }
         }
-        Path folder = settings.resolve("systemd/system");
-        if (Files.isDirectory(folder)) {
-            try (DirectoryStream<Path> units = Files.newDirectoryStream(folder, "*.mount")) {
+        Path directory = settings.resolve("systemd/system");
+        if (Files.isDirectory(directory)) {
+            try (DirectoryStream<Path> units = Files.newDirectoryStream(directory, "*.mount")) {
                 for (Path unit : units) {
                     Map<String, String> keys = keys(unit);
                     add(

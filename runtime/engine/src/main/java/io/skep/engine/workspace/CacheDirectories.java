@@ -98,7 +98,7 @@ public final class CacheDirectories {
     /** Populates a new cache directory. */
     @FunctionalInterface
     interface Initializer {
-        void fill(Path folder) throws IOException;
+        void fill(Path directory) throws IOException;
     }
 
     /**
@@ -109,7 +109,7 @@ public final class CacheDirectories {
     LocalSourceCopy acquireCopy(String displayName, String id) throws IOException, InterruptedException {
         BuildWorkspace.CacheRequest request =
                 new BuildWorkspace.CacheRequest(displayName, BuildWorkspace.Sharing.PRIVATE, 0755, 0, 0);
-        BuildWorkspace.CacheDirectory taken = acquireNamed(COPY + digest(id), request, false, folder -> {});
+        BuildWorkspace.CacheDirectory taken = acquireNamed(COPY + digest(id), request, false, directory -> {});
         Optional<LocalSourceCopy.State> before = Optional.ofNullable(states.remove(taken.path()));
         return new LocalSourceCopy() {
             @Override
@@ -152,28 +152,29 @@ public final class CacheDirectories {
             }
         }
         String name = start + number;
-        Path folder = root.resolve(name);
-        if (isFresh && Files.exists(folder)) {
-            delete(folder);
+        Path directory = root.resolve(name);
+        if (isFresh && Files.exists(directory)) {
+            delete(directory);
         }
-        if (!Files.exists(folder)) {
-            create(folder, request, initializer);
+        if (!Files.exists(directory)) {
+            create(directory, request, initializer);
         }
         users.merge(name, 1, Integer::sum);
         return new BuildWorkspace.CacheDirectory() {
             @Override
             public Path path() {
-                return folder.resolve("files");
+                return directory.resolve("files");
             }
 
             @Override
             public void close() throws IOException {
-                release(folder);
+                release(directory);
             }
         };
     }
 
-    private void create(Path folder, BuildWorkspace.CacheRequest request, Initializer initializer) throws IOException {
+    private void create(Path directory, BuildWorkspace.CacheRequest request, Initializer initializer)
+            throws IOException {
         Path made = Files.createDirectories(root.resolve(UNFINISHED + UUID.randomUUID()));
         Files.writeString(made.resolve("id"), request.id());
         Path files = Files.createDirectory(made.resolve("files"));
@@ -181,22 +182,22 @@ public final class CacheDirectories {
         Files.setAttribute(files, "unix:uid", request.user());
         Files.setAttribute(files, "unix:gid", request.group());
         Files.setAttribute(files, "unix:mode", request.mode());
-        Files.move(made, folder, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(made, directory, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private void delete(Path folder) throws IOException {
+    private void delete(Path directory) throws IOException {
         Path gone = root.resolve(UNFINISHED + UUID.randomUUID());
-        Files.move(folder, gone, StandardCopyOption.ATOMIC_MOVE);
-        sizes.remove(folder);
-        states.remove(folder.resolve("files"));
+        Files.move(directory, gone, StandardCopyOption.ATOMIC_MOVE);
+        sizes.remove(directory);
+        states.remove(directory.resolve("files"));
         AtomicFiles.deleteTree(gone);
     }
 
-    private synchronized void release(Path folder) throws IOException {
-        users.computeIfPresent(name(folder), (name, count) -> count == 1 ? null : count - 1);
+    private synchronized void release(Path directory) throws IOException {
+        users.computeIfPresent(name(directory), (name, count) -> count == 1 ? null : count - 1);
         notifyAll();
-        sizes.remove(folder);
-        Files.setLastModifiedTime(folder, FileTime.from(clock.instant()));
+        sizes.remove(directory);
+        Files.setLastModifiedTime(directory, FileTime.from(clock.instant()));
         List<CacheRecord> all = all();
         for (CacheRecord each : all) {
             if (bytes > bytesMax && !users.containsKey(each.id())) {
@@ -226,13 +227,13 @@ public final class CacheDirectories {
         return forgotten;
     }
 
-    private long sizeBytes(Path folder) throws IOException {
-        Long size = sizes.get(folder);
+    private long sizeBytes(Path directory) throws IOException {
+        Long size = sizes.get(directory);
         if (size == null) {
-            Path files = folder.resolve("files");
+            Path files = directory.resolve("files");
             LocalSourceCopy.State state = states.get(files);
             size = state == null ? Volumes.sizeBytes(files) : state.sizeBytes();
-            sizes.put(folder, size);
+            sizes.put(directory, size);
         }
         return size;
     }

@@ -160,12 +160,12 @@ final class StepLayers {
 
     /** Compresses the snapshot-only top layer of a tree; empty if its files no longer give the same diff ID. */
     Optional<Tree> export(Tree on, Tree loose) throws IOException, InterruptedException {
-        List<Path> folders = LayerStore.lowerDirectories(
+        List<Path> directories = LayerStore.lowerDirectories(
                 layers.view("read-" + UUID.randomUUID(), loose.chainId(), lease.interceptor())
                         .getFirst());
-        return folders.isEmpty()
+        return directories.isEmpty()
                 ? Optional.empty()
-                : Optional.of(compress(on, folders.getFirst()))
+                : Optional.of(compress(on, directories.getFirst()))
                         .filter(each -> each.diffIds().equals(loose.diffIds()));
     }
 }

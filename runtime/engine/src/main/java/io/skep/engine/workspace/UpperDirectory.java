@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpperDirectory {
 
-    private final Path folder;
+    private final Path directory;
     private final Mount mount;
 
     /** @param mounts by which the file system was made */
     UpperDirectory(List<Mount> mounts) {
         mount = mounts.getFirst();
-        folder = LayerStore.upperDirectory(mount);
+        directory = LayerStore.upperDirectory(mount);
     }
 
     /**
@@ -41,7 +41,7 @@ final class UpperDirectory {
     Optional<Path> asLayer() {
         boolean plain = mount.getType().equals("overlay")
                 && mount.getOptionsList().stream().allMatch(each -> each.matches("(upper|lower|work)dir=.*|index=off"));
-        return plain && isOff("redirect_dir") && isOff("metacopy") ? Optional.of(folder) : Optional.empty();
+        return plain && isOff("redirect_dir") && isOff("metacopy") ? Optional.of(directory) : Optional.empty();
     }
 
     private static boolean isOff(String feature) {
@@ -55,13 +55,13 @@ final class UpperDirectory {
 
     /** Removes files and folders that are empty; what is not there is passed over. */
     void removeEmpty(List<String> paths) throws IOException {
-        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
+        try (ConfinedRoot root = ConfinedRoot.of(directory)) {
             for (String path : paths) {
                 try (ConfinedRoot.Entry place = root.entry(path, false)) {
                     Path file = place.path();
                     // A program may have put a link into the way, which leads to what is its own.
                     Path parent = ConfinedRoot.path(place.directoryFd()).toRealPath();
-                    if (!parent.equals(folder.resolve(path).getParent()) || !isEmpty(file)) {
+                    if (!parent.equals(directory.resolve(path).getParent()) || !isEmpty(file)) {
                         continue;
                     }
                     Instant modified = Files.getLastModifiedTime(parent).toInstant();
@@ -87,7 +87,7 @@ final class UpperDirectory {
 
     /** Makes nothing younger than this. */
     void clampTimestamps(Instant latest) throws IOException {
-        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 if (attributes.lastModifiedTime().toInstant().isAfter(latest)) {

@@ -60,8 +60,8 @@ final class ContainerFilesTest {
         engine.clear();
         assertThat(engine.fixture.directory.resolve("mounts/roots"))
                 .satisfiesAnyOf(
-                        folder -> assertThat(folder).doesNotExist(),
-                        folder -> assertThat(folder).isEmptyDirectory());
+                        directory -> assertThat(directory).doesNotExist(),
+                        directory -> assertThat(directory).isEmptyDirectory());
     }
 
     /** Returns the entries of an archive: their content, or what they are. */
@@ -84,10 +84,10 @@ final class ContainerFilesTest {
         return all;
     }
 
-    private static byte[] program(Path folder, byte[] input, String... command) throws Exception {
+    private static byte[] program(Path directory, byte[] input, String... command) throws Exception {
         Path given = Files.write(Files.createTempFile("given", ""), input);
         Process process = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectInput(given.toFile())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
@@ -98,8 +98,8 @@ final class ContainerFilesTest {
     }
 
     /** Returns the names in a folder, without what the way to a text would lose. */
-    private static List<String> names(Path folder) throws IOException {
-        try (var files = Files.list(folder)) {
+    private static List<String> names(Path directory) throws IOException {
+        try (var files = Files.list(directory)) {
             return files.map(file -> FileNames.decode(file.getFileName()))
                     .sorted()
                     .toList();
@@ -107,13 +107,13 @@ final class ContainerFilesTest {
     }
 
     @Test
-    void preservesNamesAndCapabilitiesExactly(@TempDir Path folder) throws Exception {
+    void preservesNamesAndCapabilitiesExactly(@TempDir Path directory) throws Exception {
         String latin = FileNames.decode(new byte[] {'g', 'r', (byte) 0xfc, 'n'});
         List<String> names = Stream.of(latin, latin.repeat(50), "grün", "蜂".repeat(60), "a?b", "plain")
                 .sorted()
                 .toList();
         byte[] capability = {1, 0, 0, 2, (byte) 0xff, (byte) 0x80, 0, 0, (byte) 0xc3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
-        Path from = Files.createDirectory(folder.resolve("from"));
+        Path from = Files.createDirectory(directory.resolve("from"));
         for (String name : names) {
             Path file = Files.writeString(from.resolve(FileNames.path(name)), name.equals("a?b") ? "" : "text");
             LinuxFiles.setExtendedAttribute(file, "security.capability", capability);
@@ -137,7 +137,7 @@ final class ContainerFilesTest {
             if (each.getKey().equals("pax")) {
                 container.start();
             }
-            Path to = Files.createDirectory(folder.resolve(each.getKey()));
+            Path to = Files.createDirectory(directory.resolve(each.getKey()));
             program(to, read(container, "/home/"), "tar", "-x", "--xattrs", "--xattrs-include=*");
             assertThat(names(to.resolve("home"))).isEqualTo(all);
             assertThat(FileNames.decode(Files.readSymbolicLink(to.resolve("home/zlink"))))

@@ -110,9 +110,9 @@ final class ContainersTest {
                 .hasMessageContaining("/no/such");
         assertThat(missing.record().getState().getExitCode()).isEqualTo(127);
         assertThat(status(missing)).isEqualTo(ContainerStatus.CREATED);
-        Container folder = engine.containers().create("folder", TestEngine.createRequest("/etc"), "");
-        assertThatThrownBy(folder::start).isInstanceOf(EngineException.class);
-        assertThat(folder.record().getState().getExitCode()).isEqualTo(126);
+        Container directory = engine.containers().create("folder", TestEngine.createRequest("/etc"), "");
+        assertThatThrownBy(directory::start).isInstanceOf(EngineException.class);
+        assertThat(directory.record().getState().getExitCode()).isEqualTo(126);
     }
 
     @Test

@@ -346,8 +346,9 @@ final class HostConfigTest {
     }
 
     @Test
-    void fileCapabilitiesSurviveNoNewPrivileges(@TempDir Path folder) throws Exception {
-        Path program = Files.copy(Path.of("/bin/busybox"), folder.resolve("grep"), StandardCopyOption.COPY_ATTRIBUTES);
+    void fileCapabilitiesSurviveNoNewPrivileges(@TempDir Path directory) throws Exception {
+        Path program =
+                Files.copy(Path.of("/bin/busybox"), directory.resolve("grep"), StandardCopyOption.COPY_ATTRIBUTES);
         assertThat(new ProcessBuilder("/sbin/setcap", "cap_net_raw+ep", program.toString())
                         .start()
                         .waitFor())
@@ -370,12 +371,12 @@ final class HostConfigTest {
     }
 
     @Test
-    void theAppArmorProfilePinsItsAbiWhereTheHostHasIt(@TempDir Path folder) throws Exception {
-        assertThat(AppArmor.text("docker-default", folder))
+    void theAppArmorProfilePinsItsAbiWhereTheHostHasIt(@TempDir Path directory) throws Exception {
+        assertThat(AppArmor.text("docker-default", directory))
                 .doesNotContain("abi ")
                 .contains("\ndeny network alg,\n");
-        Files.createFile(Files.createDirectory(folder.resolve("abi")).resolve("3.0"));
-        assertThat(AppArmor.text("docker-default", folder)).startsWith("abi <abi/3.0>,\n");
+        Files.createFile(Files.createDirectory(directory.resolve("abi")).resolve("3.0"));
+        assertThat(AppArmor.text("docker-default", directory)).startsWith("abi <abi/3.0>,\n");
     }
 
     @Test
@@ -431,10 +432,10 @@ final class HostConfigTest {
 
     /** By files such as a kernel with AppArmor has. */
     @Test
-    void loadsOrRejectsAppArmorProfile(@TempDir Path folder) throws Exception {
-        Path enabled = folder.resolve("enabled");
-        Path profiles = Files.writeString(folder.resolve("profiles"), "mine (enforce)\n");
-        Path parser = Files.writeString(folder.resolve("parser"), "#!/bin/sh\ncat >" + folder + "/loaded\n");
+    void loadsOrRejectsAppArmorProfile(@TempDir Path directory) throws Exception {
+        Path enabled = directory.resolve("enabled");
+        Path profiles = Files.writeString(directory.resolve("profiles"), "mine (enforce)\n");
+        Path parser = Files.writeString(directory.resolve("parser"), "#!/bin/sh\ncat >" + directory + "/loaded\n");
         assertThat(parser.toFile().setExecutable(true)).isTrue();
         AppArmor armor = new AppArmor(enabled, profiles, parser);
         assertThat(armor.profile("", false)).isEmpty();
@@ -448,9 +449,11 @@ final class HostConfigTest {
         assertThat(armor.profile("mine", true)).isEqualTo("mine");
         armor.require("unconfined");
         armor.require("mine");
-        assertThat(folder.resolve("loaded")).doesNotExist();
+        assertThat(directory.resolve("loaded")).doesNotExist();
         armor.require("docker-default");
-        assertThat(folder.resolve("loaded")).content().contains("\nprofile docker-default flags=", "\ndeny mount,\n");
+        assertThat(directory.resolve("loaded"))
+                .content()
+                .contains("\nprofile docker-default flags=", "\ndeny mount,\n");
         assertThatThrownBy(() -> armor.require("theirs"))
                 .hasMessage(
                         "AppArmor profile \"theirs\" is not loaded on this host: load it with" + " apparmor_parser");
@@ -460,7 +463,7 @@ final class HostConfigTest {
         assertThat(armor.withoutNewPrivileges("docker-default", "runc")).isEqualTo("docker-default");
         assertThat(armor.withoutNewPrivileges("mine", "crun")).isEqualTo("mine");
         armor.require(armor.withoutNewPrivileges("docker-default", "crun"));
-        assertThat(folder.resolve("loaded"))
+        assertThat(directory.resolve("loaded"))
                 .content()
                 .contains("\nprofile skep-default flags=", "signal (send,receive) peer=\"crun//&skep-default\",");
     }

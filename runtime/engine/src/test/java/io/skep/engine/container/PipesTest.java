@@ -38,7 +38,7 @@ final class PipesTest {
     }
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private ExecutorService executor;
     private Pipes pipes;
@@ -71,7 +71,7 @@ final class PipesTest {
     }
 
     private Path pipe(String name) throws IOException {
-        Path pipe = folder.resolve(name);
+        Path pipe = directory.resolve(name);
         LinuxFiles.makeFifo(pipe);
         return pipe;
     }

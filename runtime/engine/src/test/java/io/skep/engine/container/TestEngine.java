@@ -94,10 +94,10 @@ public final class TestEngine implements AutoCloseable {
         final Volumes volumes;
 
         Instance() throws IOException, InterruptedException {
-            ContainerRecordStore folder = new ContainerRecordStore(fixture.directory.resolve("containers"));
+            ContainerRecordStore directory = new ContainerRecordStore(fixture.directory.resolve("containers"));
             networking = networkingFactory == null
                     ? new NoNetworks()
-                    : networkingFactory.make(folder, executor, events::add);
+                    : networkingFactory.make(directory, executor, events::add);
             volumes = new Volumes(
                     fixture.directory.resolve("volumes"),
                     new VolumePlugins(
@@ -113,7 +113,7 @@ public final class TestEngine implements AutoCloseable {
                     fixture.containerd,
                     new LayerStore(fixture.containerd, "overlayfs"),
                     pipes,
-                    folder,
+                    directory,
                     fixture.directory.resolve("pipes"),
                     networking,
                     new VolumeMounts(
@@ -141,7 +141,7 @@ public final class TestEngine implements AutoCloseable {
             containers = new Containers(
                     context,
                     (reference, platform) -> image,
-                    new LogDrivers(folder::directory, fixture.loops, executor, fixture.directory.resolve("journal")),
+                    new LogDrivers(directory::directory, fixture.loops, executor, fixture.directory.resolve("journal")),
                     HostConfig.getDefaultInstance());
             execs = new Execs(context);
         }
@@ -186,7 +186,7 @@ public final class TestEngine implements AutoCloseable {
 
     /** Creates the networking of one engine instance. */
     interface NetworkingFactory {
-        Networking make(ContainerRecordStore folder, ExecutorService executor, Consumer<EngineEvent> events)
+        Networking make(ContainerRecordStore directory, ExecutorService executor, Consumer<EngineEvent> events)
                 throws IOException;
     }
 

@@ -274,13 +274,14 @@ final class VolumesTest {
 
     @Test
     void appliesBindMountOptions() throws Exception {
-        Path folder = Files.createDirectories(engine.fixture.directory.resolve("host/folder"));
-        Files.writeString(folder.resolve("f"), "of the host\n");
+        Path directory = Files.createDirectories(engine.fixture.directory.resolve("host/folder"));
+        Files.writeString(directory.resolve("f"), "of the host\n");
         assertThat(run(
-                        binds(folder + ":/h", folder.resolve("f") + ":/one:ro").build(),
+                        binds(directory + ":/h", directory.resolve("f") + ":/one:ro")
+                                .build(),
                         "cat /h/f /one; echo new > /h/n"))
                 .containsExactly("of the host", "of the host");
-        assertThat(folder.resolve("n")).hasContent("new\n");
+        assertThat(directory.resolve("n")).hasContent("new\n");
         Path made = engine.fixture.directory.resolve("host/made");
         run(binds(made + ":/m").build(), "true");
         assertThat(made).isDirectory();
@@ -293,7 +294,7 @@ final class VolumesTest {
         assertThatThrownBy(() -> run(
                         mount(Mount.newBuilder()
                                 .setType("bind")
-                                .setSource(folder.toString())
+                                .setSource(directory.toString())
                                 .setTarget("/x")
                                 .setBindOptions(BindOptions.newBuilder().setPropagation("sideways"))),
                         "true"))
@@ -336,15 +337,15 @@ final class VolumesTest {
         assertThat(VolumeMounts.supportsRecursiveReadOnly("5.10.0-8-amd64")).isFalse();
         assertThat(VolumeMounts.supportsRecursiveReadOnly("5.12.0")).isTrue();
         assertThat(VolumeMounts.supportsRecursiveReadOnly("6.1.0-40-arm64")).isTrue();
-        Path folder = Files.createDirectories(engine.fixture.directory.resolve("protected"));
-        Path below = Files.createDirectory(folder.resolve("below"));
+        Path directory = Files.createDirectories(engine.fixture.directory.resolve("protected"));
+        Path below = Files.createDirectory(directory.resolve("below"));
         LinuxFiles.mount("below", below, "tmpfs", 0, "");
         try {
             String write = "touch /p/below/new 2>/dev/null && echo written || echo refused";
-            assertThat(run(binds(folder + ":/p:ro").build(), write)).containsExactly("refused");
+            assertThat(run(binds(directory + ":/p:ro").build(), write)).containsExactly("refused");
             Mount.Builder readOnly = Mount.newBuilder()
                     .setType("bind")
-                    .setSource(folder.toString())
+                    .setSource(directory.toString())
                     .setTarget("/p")
                     .setReadOnly(true);
             assertThat(run(mount(readOnly.clone()), write)).containsExactly("refused");

@@ -44,11 +44,11 @@ class TarOutputTest {
     }
 
     @Test
-    void layerMatchesDigestsAndResumesCompression(@TempDir Path folder) throws IOException {
+    void layerMatchesDigestsAndResumesCompression(@TempDir Path directory) throws IOException {
         byte[] noise = new byte[1 << 20];
         new Random(1).nextBytes(noise);
         byte[] content = Arrays.copyOf(noise, 12 << 20);
-        Path upper = Files.createDirectory(folder.resolve("upper"));
+        Path upper = Files.createDirectory(directory.resolve("upper"));
         Files.write(upper.resolve("file"), content);
 
         ByteArrayOutputStream out = new ByteArrayOutputStream();

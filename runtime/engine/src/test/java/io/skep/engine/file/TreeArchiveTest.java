@@ -21,35 +21,35 @@ final class TreeArchiveTest {
     private final TarArchiveOutputStream tar = new TarArchiveOutputStream(archive);
 
     @Test
-    void entriesReplaceExistingFiles(@TempDir Path folder) throws IOException {
-        Files.createDirectories(folder.resolve("a/full/of"));
-        Files.createSymbolicLink(folder.resolve("a/link"), Path.of("/nowhere"));
-        Files.writeString(folder.resolve("a/file"), "a longer text that was there");
+    void entriesReplaceExistingFiles(@TempDir Path directory) throws IOException {
+        Files.createDirectories(directory.resolve("a/full/of"));
+        Files.createSymbolicLink(directory.resolve("a/link"), Path.of("/nowhere"));
+        Files.writeString(directory.resolve("a/file"), "a longer text that was there");
         file("a/full", "1");
         file("a/link", "2");
         file("a/file", "3");
         file("a/twice", "first");
         file("a/twice", "last");
-        extract(folder);
-        assertThat(folder.resolve("a/full")).hasContent("1");
-        assertThat(folder.resolve("a/link")).hasContent("2").isRegularFile();
-        assertThat(Files.isSymbolicLink(folder.resolve("a/link"))).isFalse();
-        assertThat(folder.resolve("a/file")).hasContent("3");
-        assertThat(folder.resolve("a/twice")).hasContent("last");
+        extract(directory);
+        assertThat(directory.resolve("a/full")).hasContent("1");
+        assertThat(directory.resolve("a/link")).hasContent("2").isRegularFile();
+        assertThat(Files.isSymbolicLink(directory.resolve("a/link"))).isFalse();
+        assertThat(directory.resolve("a/file")).hasContent("3");
+        assertThat(directory.resolve("a/twice")).hasContent("last");
     }
 
     @Test
-    void replacedDirectoryReceivesNoMoreFiles(@TempDir Path folder) throws IOException {
-        Files.createDirectory(folder.resolve("other"));
+    void replacedDirectoryReceivesNoMoreFiles(@TempDir Path directory) throws IOException {
+        Files.createDirectory(directory.resolve("other"));
         file("a/one", "1");
         TarArchiveEntry link = new TarArchiveEntry("a", TarConstants.LF_SYMLINK);
         link.setLinkName("other");
         tar.putArchiveEntry(link);
         tar.closeArchiveEntry();
         file("a/two", "2");
-        extract(folder);
-        assertThat(folder.resolve("other")).isDirectoryNotContaining(file -> file.endsWith("one"));
-        assertThat(folder.resolve("other/two")).hasContent("2");
+        extract(directory);
+        assertThat(directory.resolve("other")).isDirectoryNotContaining(file -> file.endsWith("one"));
+        assertThat(directory.resolve("other/two")).hasContent("2");
     }
 
     private void file(String name, String content) throws IOException {
@@ -61,9 +61,9 @@ final class TreeArchiveTest {
         tar.closeArchiveEntry();
     }
 
-    private void extract(Path folder) throws IOException {
+    private void extract(Path directory) throws IOException {
         tar.close();
-        try (ConfinedRoot root = ConfinedRoot.of(folder)) {
+        try (ConfinedRoot root = ConfinedRoot.of(directory)) {
             TreeArchive.extract(root, "", new ByteArrayInputStream(archive.toByteArray()), false);
         }
     }

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SharedMountGuardTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void readsFstabAndMountUnits() throws IOException {
-        Files.writeString(folder.resolve("fstab"), """
+        Files.writeString(directory.resolve("fstab"), """
                 # für später
                   #nas:/old /mnt/old nfs defaults
                 UUID=1 / ext4 defaults 0 1
@@ -29,11 +29,11 @@ class SharedMountGuardTest {
                 me@elm: /mnt/elm fuse.sshfs defaults
                 /dev/rbd0 /mnt/block xfs noatime,_netdev
                 """, StandardCharsets.ISO_8859_1);
-        Path units = Files.createDirectories(folder.resolve("systemd/system"));
+        Path units = Files.createDirectories(directory.resolve("systemd/system"));
         Files.writeString(units.resolve("mnt-ceph.mount"), "[Mount]\nWhat=oak:/\nWhere = /mnt/ceph\nType=ceph\n");
         Files.createSymbolicLink(units.resolve("masked.mount"), Path.of("/dev/null"));
 
-        assertThat(DeclaredMount.all(folder))
+        assertThat(DeclaredMount.all(directory))
                 .filteredOn(DeclaredMount::isShared)
                 .map(each -> each.target().toString())
                 .containsExactly("/mnt/pool", "/mnt/my films", "/mnt/elm", "/mnt/block", "/mnt/ceph");
@@ -41,19 +41,21 @@ class SharedMountGuardTest {
 
     @Test
     void rejectsOnlyPathsUnderUnmountedMountPoints() throws IOException {
-        Files.createDirectories(folder.resolve("real/pool"));
-        Files.createSymbolicLink(folder.resolve("mnt"), Path.of("real"));
-        Files.createSymbolicLink(folder.resolve("data"), folder.resolve("mnt/pool/not/yet"));
-        Files.createSymbolicLink(folder.resolve("loop"), Path.of("loop"));
-        Files.writeString(folder.resolve("fstab"), "oak:/pool " + folder + "/mnt/pool glusterfs\nnas:/root / nfs\n");
-        SharedMountGuard shared = new SharedMountGuard(folder);
+        Files.createDirectories(directory.resolve("real/pool"));
+        Files.createSymbolicLink(directory.resolve("mnt"), Path.of("real"));
+        Files.createSymbolicLink(directory.resolve("data"), directory.resolve("mnt/pool/not/yet"));
+        Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+        Files.writeString(
+                directory.resolve("fstab"), "oak:/pool " + directory + "/mnt/pool glusterfs\nnas:/root / nfs\n");
+        SharedMountGuard shared = new SharedMountGuard(directory);
 
         for (String inside : List.of("mnt/pool", "real/pool/app", "data", "data/below", "mnt/../real/pool")) {
-            assertThatThrownBy(() -> shared.requireMounted(folder + "/" + inside), inside)
-                    .hasMessageStartingWith(folder + "/real/pool is not mounted (glusterfs in " + folder + "/fstab)");
+            assertThatThrownBy(() -> shared.requireMounted(directory + "/" + inside), inside)
+                    .hasMessageStartingWith(
+                            directory + "/real/pool is not mounted (glusterfs in " + directory + "/fstab)");
         }
         for (String outside : List.of("mnt", "mnt/pool2", "mnt/pool/..", "loop")) {
-            shared.requireMounted(folder + "/" + outside);
+            shared.requireMounted(directory + "/" + outside);
         }
     }
 }

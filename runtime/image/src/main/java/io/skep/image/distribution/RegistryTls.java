@@ -54,9 +54,9 @@ final class RegistryTls {
         List<X509Certificate> roots = new ArrayList<>();
         List<TlsMaterial> own = new ArrayList<>();
         for (String authority : new TreeSet<>(authorities)) {
-            Path folder = certificates.resolve(authority);
-            if (Files.isDirectory(folder)) {
-                read(folder, roots, own);
+            Path directory = certificates.resolve(authority);
+            if (Files.isDirectory(directory)) {
+                read(directory, roots, own);
             }
         }
         if (roots.isEmpty() && own.isEmpty() && !anyCertificate) {
@@ -76,8 +76,8 @@ final class RegistryTls {
         }
     }
 
-    private static void read(Path folder, List<X509Certificate> roots, List<TlsMaterial> own) throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+    private static void read(Path directory, List<X509Certificate> roots, List<TlsMaterial> own) throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             for (Path file : files) {
                 String name = String.valueOf(file.getFileName());
@@ -92,7 +92,7 @@ final class RegistryTls {
                         }
                     }
                     case ".cert" -> {
-                        Path key = folder.resolve(base + ".key");
+                        Path key = directory.resolve(base + ".key");
                         if (!Files.exists(key)) {
                             throw new IOException("missing key " + key + " for client certificate " + name
                                     + ". CA certificates must use the extension .crt");
@@ -100,8 +100,8 @@ final class RegistryTls {
                         own.add(TlsMaterial.load(null, file, key));
                     }
                     case ".key" -> {
-                        if (!Files.exists(folder.resolve(base + ".cert"))) {
-                            throw new IOException("missing client certificate " + folder.resolve(base + ".cert")
+                        if (!Files.exists(directory.resolve(base + ".cert"))) {
+                            throw new IOException("missing client certificate " + directory.resolve(base + ".cert")
                                     + " for key " + name);
                         }
                     }
@@ -113,7 +113,7 @@ final class RegistryTls {
         } catch (CredentialException e) {
             throw new IOException(e.getMessage(), e);
         } catch (CertificateException e) {
-            throw new IOException("failed to read certificates in " + folder + ": " + e.getMessage(), e);
+            throw new IOException("failed to read certificates in " + directory + ": " + e.getMessage(), e);
         }
     }
 

@@ -36,12 +36,12 @@ final class DistributionClientTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private DistributionClient registries() {
         return new DistributionClient(
                 RegistrySettings.DEFAULT,
-                Map.of("SSL_CERT_FILE", folder.resolve("bundle").toString()),
+                Map.of("SSL_CERT_FILE", directory.resolve("bundle").toString()),
                 _ -> ADDRESSES);
     }
 
@@ -84,19 +84,20 @@ final class DistributionClientTest {
         openssl("pkcs12 -export -in certificate -inkey key -passout pass:honey -out server.p12");
         char[] password = "honey".toCharArray();
         KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-        keys.init(KeyStore.getInstance(folder.resolve("server.p12").toFile(), password), password);
+        keys.init(KeyStore.getInstance(directory.resolve("server.p12").toFile(), password), password);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keys.getKeyManagers(), null, null);
         HttpsServer server = HttpsServer.create();
         server.setHttpsConfigurator(new HttpsConfigurator(context));
         int port = start(server);
         String malformed = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
-        Files.writeString(folder.resolve("bundle"), malformed);
+        Files.writeString(directory.resolve("bundle"), malformed);
         DistributionClient registries = registries();
         try {
             assertThatThrownBy(() -> get(registries, "https://localhost:" + port + "/"))
                     .isInstanceOf(SSLHandshakeException.class);
-            Files.writeString(folder.resolve("bundle"), malformed + Files.readString(folder.resolve("certificate")));
+            Files.writeString(
+                    directory.resolve("bundle"), malformed + Files.readString(directory.resolve("certificate")));
             assertThat(get(registries, "https://localhost:" + port + "/")).isEqualTo("localhost:" + port);
             assertThatThrownBy(() -> get(registries, "https://127.0.0.3:" + port + "/"))
                     .as("the name is still verified")
@@ -108,7 +109,7 @@ final class DistributionClientTest {
 
     private void openssl(String arguments) throws Exception {
         Process process = new ProcessBuilder(("openssl " + arguments).split(" "))
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         assertThat(process.waitFor()).isZero();

@@ -53,18 +53,18 @@ final class RegistryTlsTest {
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final List<String> toProxy = new CopyOnWriteArrayList<>();
-    private Path folder;
+    private Path directory;
     private HttpsServer server;
     private ServerSocket proxy;
 
     @BeforeAll
     void start() throws Exception {
-        folder = Files.createTempDirectory("skep-trust");
-        Path trusted = Files.createDirectories(folder.resolve(HOST));
+        directory = Files.createTempDirectory("skep-trust");
+        Path trusted = Files.createDirectories(directory.resolve(HOST));
         openssl(
                 "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=hive -keyout ca.key -out ca.pem");
-        Files.copy(folder.resolve("ca.pem"), trusted.resolve("hive.crt"));
-        Files.writeString(folder.resolve("names"), "subjectAltName=DNS:" + HOST);
+        Files.copy(directory.resolve("ca.pem"), trusted.resolve("hive.crt"));
+        Files.writeString(directory.resolve("names"), "subjectAltName=DNS:" + HOST);
         for (String name : List.of("server", "bee")) {
             openssl("ecparam -name prime256v1 -genkey -noout -out " + name + ".key");
             openssl("req -new -key " + name + ".key -subj /CN=" + name + " -out request");
@@ -74,12 +74,12 @@ final class RegistryTlsTest {
         openssl("pkcs12 -export -in server.pem -inkey server.key -certfile ca.pem -passout pass:honey -out server.p12");
 
         char[] password = "honey".toCharArray();
-        KeyStore keys = KeyStore.getInstance(folder.resolve("server.p12").toFile(), password);
+        KeyStore keys = KeyStore.getInstance(directory.resolve("server.p12").toFile(), password);
         KeyManagerFactory own = KeyManagerFactory.getInstance("PKIX");
         own.init(keys, password);
         KeyStore roots = KeyStore.getInstance("PKCS12");
         roots.load(null, null);
-        try (InputStream in = new FileInputStream(folder.resolve("ca.pem").toFile())) {
+        try (InputStream in = new FileInputStream(directory.resolve("ca.pem").toFile())) {
             roots.setCertificateEntry(
                     "hive",
                     java.security.cert.CertificateFactory.getInstance("X.509").generateCertificate(in));
@@ -118,19 +118,19 @@ final class RegistryTlsTest {
         proxy.close();
         server.stop(0);
         executor.shutdownNow();
-        AtomicFiles.deleteTree(folder);
+        AtomicFiles.deleteTree(directory);
     }
 
     private void openssl(String arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of("openssl"));
         command.addAll(List.of(arguments.split(" ", -1)));
         Process process = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("openssl.log").toFile())
+                .redirectOutput(directory.resolve("openssl.log").toFile())
                 .start();
         assertThat(process.waitFor())
-                .as(Files.readString(folder.resolve("openssl.log")))
+                .as(Files.readString(directory.resolve("openssl.log")))
                 .isZero();
     }
 
@@ -204,7 +204,7 @@ final class RegistryTlsTest {
     private String get(URI uri) throws IOException {
         HttpsURLConnection connection = (HttpsURLConnection)
                 proxies("http://bee:p%40ss@localhost:" + proxy.getLocalPort()).open(uri);
-        new RegistryTls(folder, new HostCertificates(Map.of()))
+        new RegistryTls(directory, new HostCertificates(Map.of()))
                 .sockets(List.of(HOST), false)
                 .ifPresent(connection::setSSLSocketFactory);
         try (BufferedReader in =
@@ -216,13 +216,13 @@ final class RegistryTlsTest {
     @Test
     void presentsClientCertificateFromCertsDirectory() throws Exception {
         URI uri = URI.create("https://" + HOST + "/v2/");
-        Path trusted = folder.resolve(HOST);
+        Path trusted = directory.resolve(HOST);
         assertThatThrownBy(() -> get(uri)).isInstanceOf(IOException.class);
-        Files.copy(folder.resolve("bee.pem"), trusted.resolve("bee.cert"));
+        Files.copy(directory.resolve("bee.pem"), trusted.resolve("bee.cert"));
         assertThatThrownBy(() -> get(uri))
                 .hasMessage("missing key " + trusted.resolve("bee.key")
                         + " for client certificate bee.cert. CA certificates must use the extension .crt");
-        Files.copy(folder.resolve("bee.key"), trusted.resolve("bee.key"));
+        Files.copy(directory.resolve("bee.key"), trusted.resolve("bee.key"));
         assertThat(get(uri)).isEqualTo("CN=bee");
         assertThat(toProxy).contains("CONNECT " + HOST + ":443 HTTP/1.1");
         Files.delete(trusted.resolve("bee.cert"));

@@ -48,8 +48,8 @@ final class EmbeddedDnsServerTest {
     }
 
     @Test
-    void keepsServingAfterSendFailure(@TempDir Path folder) throws IOException {
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
+    void keepsServingAfterSendFailure(@TempDir Path directory) throws IOException {
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
                 EmbeddedDnsServer _ = new EmbeddedDnsServer(container, new OneName(), List::of, false, executor);
                 DatagramSocket client = container.run(() -> new DatagramSocket(0, Subnet.address("127.0.0.1")))) {
@@ -67,7 +67,7 @@ final class EmbeddedDnsServerTest {
             client.setSoTimeout(10_000);
             assertThat(ask(client)).endsWith(10, 0, 0, 9);
         } finally {
-            NetworkNamespace.delete(folder.resolve("container"));
+            NetworkNamespace.delete(directory.resolve("container"));
         }
     }
 }

@@ -22,20 +22,20 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 final class BridgesTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NetworkNamespace host;
     private Bridges bridges;
 
     @BeforeEach
     void createHost() throws IOException {
-        host = NetworkNamespace.create(folder.resolve("host"));
+        host = NetworkNamespace.create(directory.resolve("host"));
         bridges = new Bridges(host, "skep test");
     }
 
     @AfterEach
     void deleteHost() throws IOException {
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 NetworkNamespace.delete(file);
             }
@@ -51,7 +51,7 @@ final class BridgesTest {
     }
 
     private NetworkNamespace plugged(String name, String address, String address6, boolean apart) throws IOException {
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve(name));
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve(name));
         bridges.addVeth(
                 container,
                 new Bridges.VethPair(
@@ -67,8 +67,8 @@ final class BridgesTest {
 
     /** Makes what the host's link leads to, with an address in the VLAN 50 if the kernel has VLANs. */
     private NetworkNamespace lan() throws IOException {
-        NetworkNamespace lan = NetworkNamespace.create(folder.resolve("lan"));
-        String end = folder.resolve("lan").toString();
+        NetworkNamespace lan = NetworkNamespace.create(directory.resolve("lan"));
+        String end = directory.resolve("lan").toString();
         run(host, "ip", "link", "add", "uplink", "type", "veth", "peer", "name", "u0", "netns", end);
         run(host, "ip", "address", "add", "192.0.2.1/24", "dev", "uplink");
         run(host, "ip", "link", "set", "uplink", "up");
@@ -99,7 +99,7 @@ final class BridgesTest {
             return;
         }
         bridges.ensureVlan("uplink.50");
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
         List<Subnet> addresses = List.of(Subnet.parse("10.50.0.2/24"));
         SubInterfaces.add(
                 host,
@@ -114,7 +114,7 @@ final class BridgesTest {
     @Test
     void ipvlanForwardsByAddress() throws IOException {
         NetworkNamespace lan = lan();
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
         List<Subnet> addresses = List.of(Subnet.parse("10.60.0.2/24"));
         SubInterfaces.SubInterface branch =
                 new SubInterfaces.SubInterface("uplink", SubInterfaces.IPVLAN, 1, 0, "eth0", "", addresses, 0);
@@ -136,7 +136,7 @@ final class BridgesTest {
         lan();
         run(host, "ip", "link", "add", "br0", "type", "bridge");
         run(host, "ip", "link", "set", "uplink", "master", "br0");
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve("container"));
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
         SubInterfaces.SubInterface branch =
                 new SubInterfaces.SubInterface("uplink", SubInterfaces.MACVLAN, 4, 0, "eth0", "", List.of(), 0);
         assertThatThrownBy(() -> SubInterfaces.add(host, container, branch))
@@ -189,13 +189,13 @@ final class BridgesTest {
 
     @Test
     void detectsDeletedNamespace() throws IOException {
-        Path file = folder.resolve("a");
+        Path file = directory.resolve("a");
         NetworkNamespace.create(file);
         assertThat(NetworkNamespace.existsAt(file)).isTrue();
         NetworkNamespace.delete(file);
         NetworkNamespace.delete(file);
         Files.createFile(file);
         assertThat(NetworkNamespace.existsAt(file)).isFalse();
-        assertThat(NetworkNamespace.existsAt(folder.resolve("never"))).isFalse();
+        assertThat(NetworkNamespace.existsAt(directory.resolve("never"))).isFalse();
     }
 }

@@ -32,19 +32,19 @@ final class ConntrackTest {
     private static final InetAddress NEW_TASK = InetAddress.ofLiteral("127.0.0.3");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NetworkNamespace host;
 
     @BeforeEach
     void createHost() throws IOException {
-        host = NetworkNamespace.create(folder.resolve("host"));
+        host = NetworkNamespace.create(directory.resolve("host"));
         publish(OLD_TASK);
     }
 
     @AfterEach
     void deleteHost() throws IOException {
-        NetworkNamespace.delete(folder.resolve("host"));
+        NetworkNamespace.delete(directory.resolve("host"));
     }
 
     @Test

@@ -25,18 +25,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 final class FirewallTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NetworkNamespace host;
 
     @BeforeEach
     void createHost() throws IOException {
-        host = NetworkNamespace.create(folder.resolve("host"));
+        host = NetworkNamespace.create(directory.resolve("host"));
     }
 
     @AfterEach
     void deleteHost() throws IOException {
-        NetworkNamespace.delete(folder.resolve("host"));
+        NetworkNamespace.delete(directory.resolve("host"));
     }
 
     private String run(String... command) throws IOException {
@@ -49,7 +49,7 @@ final class FirewallTest {
 
     private List<NetworkDiff.Repair> reconcile(Firewall firewall) throws IOException {
         NetworkDiff differences = NetworkDiff.repairing(Map.of(), true, _ -> true);
-        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
+        try (NftablesComparison comparison = new NftablesComparison(directory.resolve("drafts"), differences)) {
             firewall.compare(comparison);
         }
         assertThat(differences.repairs()).allMatch(each -> each.failure() == null);

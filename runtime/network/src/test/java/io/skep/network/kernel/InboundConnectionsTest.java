@@ -17,11 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("privileged")
 final class InboundConnectionsTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void onlyConnectionsWithAListenerCount() throws IOException {
-        Path file = folder.resolve("host");
+        Path file = directory.resolve("host");
         NetworkNamespace host = NetworkNamespace.create(file);
         InetAddress loopback = Subnet.address("127.0.0.1");
         try {

@@ -110,24 +110,24 @@ final class IpsecTest {
     }
 
     @Test
-    void theMeshOfAnEncryptedIngressNetworkSendsFromTheProtectedPorts(@TempDir Path folder) throws IOException {
-        NetworkNamespace host = NetworkNamespace.create(folder.resolve("host"));
+    void theMeshOfAnEncryptedIngressNetworkSendsFromTheProtectedPorts(@TempDir Path directory) throws IOException {
+        NetworkNamespace host = NetworkNamespace.create(directory.resolve("host"));
         Subnet address = Subnet.parse("250.0.0.2/24");
         HostVxlanLink.Spec kind = new HostVxlanLink.Spec(7, PORT, "02:5b:00:00:00:01", address, 1424, false);
         try (HostVxlanLink _ = HostVxlanLink.open(host, "mesh", kind, List.of(address), true)) {
             assertThat(NamespaceCommands.run(host, "", "ip", "-d", "link", "show", "mesh"))
                     .contains("srcport 768 1023");
         } finally {
-            NetworkNamespace.delete(folder.resolve("host"));
+            NetworkNamespace.delete(directory.resolve("host"));
         }
     }
 
     @Test
-    void encryptedNetworksAreNeverInTheClear(@TempDir Path folder) throws Exception {
-        NetworkNamespace one = NetworkNamespace.create(folder.resolve("one"));
-        NetworkNamespace other = NetworkNamespace.create(folder.resolve("other"));
+    void encryptedNetworksAreNeverInTheClear(@TempDir Path directory) throws Exception {
+        NetworkNamespace one = NetworkNamespace.create(directory.resolve("one"));
+        NetworkNamespace other = NetworkNamespace.create(directory.resolve("other"));
         try {
-            String end = folder.resolve("other").toString();
+            String end = directory.resolve("other").toString();
             var _ = NamespaceCommands.run(
                     one, "", "ip", "link", "add", "u0", "type", "veth", "peer", "name", "u0", "netns", end);
             var _ = NamespaceCommands.run(one, "", "ip", "address", "add", "192.168.56.11/24", "dev", "u0");
@@ -171,8 +171,8 @@ final class IpsecTest {
                         .doesNotContain("192.168.56");
             }
         } finally {
-            NetworkNamespace.delete(folder.resolve("one"));
-            NetworkNamespace.delete(folder.resolve("other"));
+            NetworkNamespace.delete(directory.resolve("one"));
+            NetworkNamespace.delete(directory.resolve("other"));
         }
     }
 }

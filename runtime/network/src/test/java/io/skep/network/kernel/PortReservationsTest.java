@@ -24,7 +24,7 @@ final class PortReservationsTest {
     private static final int PORT = 8080;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void namesProcessThatUsesPort() throws IOException {
@@ -40,7 +40,7 @@ final class PortReservationsTest {
 
     @Test
     void reservedPortIsExclusiveAndRefusesClientsUntilListening() throws IOException {
-        Path file = folder.resolve("host");
+        Path file = directory.resolve("host");
         NetworkNamespace host = NetworkNamespace.create(file);
         InetAddress loopback = Subnet.address("127.0.0.1");
         try {

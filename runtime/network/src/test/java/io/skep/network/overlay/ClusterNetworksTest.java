@@ -43,7 +43,7 @@ final class ClusterNetworksTest {
     private static final InetAddress VIRTUAL = Subnet.address("10.0.1.100");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final GossipHub hub = new GossipHub();
     private final RecordingServiceNetwork servicesOfOne = new RecordingServiceNetwork();
@@ -68,9 +68,9 @@ final class ClusterNetworksTest {
 
     @BeforeEach
     void connectHosts() throws IOException {
-        hostOne = NetworkNamespace.create(folder.resolve("one"));
-        hostOther = NetworkNamespace.create(folder.resolve("other"));
-        String end = folder.resolve("other").toString();
+        hostOne = NetworkNamespace.create(directory.resolve("one"));
+        hostOther = NetworkNamespace.create(directory.resolve("other"));
+        String end = directory.resolve("other").toString();
         run(hostOne, "ip", "link", "add", "u0", "mtu", "1400", "type", "veth", "peer", "name", "u0", "netns", end);
         run(hostOne, "ip", "address", "add", "192.0.2.1/24", "dev", "u0");
         run(hostOther, "ip", "address", "add", "192.0.2.2/24", "dev", "u0");
@@ -85,7 +85,7 @@ final class ClusterNetworksTest {
         one.close();
         other.close();
         for (String each : List.of("", "a", "b")) {
-            try (var files = Files.list(folder.resolve(each))) {
+            try (var files = Files.list(directory.resolve(each))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     NetworkNamespace.delete(file);
                 }
@@ -104,7 +104,7 @@ final class ClusterNetworksTest {
     private ClusterNetworks node(NetworkNamespace host, String name, RecordingServiceNetwork services)
             throws IOException {
         return new ClusterNetworks(
-                host, folder.resolve(name), "skep test", services, hub::open, new FakePinger(dead, asked));
+                host, directory.resolve(name), "skep test", services, hub::open, new FakePinger(dead, asked));
     }
 
     private static NodeNetworkConfig place(String id, String address, @Nullable OverlayNetwork ingress, String own) {
@@ -120,7 +120,7 @@ final class ClusterNetworksTest {
     }
 
     private NetworkNamespace container(String name) throws IOException {
-        return NetworkNamespace.create(folder.resolve(name));
+        return NetworkNamespace.create(directory.resolve(name));
     }
 
     private static EndpointAnnouncement task(String name, @Nullable InetAddress outside, Port... ports) {
@@ -235,8 +235,8 @@ final class ClusterNetworksTest {
         assertThat(servicesOfOne.backends.get(VIRTUAL)).containsExactly(new Backend(Subnet.address("10.0.1.2"), true));
         one.leave(WEB.id(), "x");
         assertThat(servicesOfOne.backends).isEmpty();
-        assertThat(folder.resolve("a")).isEmptyDirectory();
-        assertThat(folder.resolve("b")).isEmptyDirectory();
+        assertThat(directory.resolve("a")).isEmptyDirectory();
+        assertThat(directory.resolve("b")).isEmptyDirectory();
     }
 
     @Test
@@ -368,7 +368,7 @@ final class ClusterNetworksTest {
         assertThat(servicesOfOne.published.get("s1"))
                 .containsExactly(new Task(Subnet.address("10.0.0.4"), true, new Location.SkepNode(hostOfOther)));
         one.leave(WEB.id(), "x");
-        assertThat(folder.resolve("a/overlay-web000000000")).doesNotExist();
+        assertThat(directory.resolve("a/overlay-web000000000")).doesNotExist();
 
         NetworkNamespace z = container("z");
         other = node(hostOther, "b", servicesOfOther);
@@ -403,17 +403,17 @@ final class ClusterNetworksTest {
         AllocatedAddress ofEndedTask = new AllocatedAddress(WEB.id(), ofX.address(), "job.1", false);
         assertThat(differences(ofEndedTask, ofX, ofY)).isEmpty();
 
-        NetworkNamespace web = NetworkNamespace.at(folder.resolve("a/overlay-web000000000"));
+        NetworkNamespace web = NetworkNamespace.at(directory.resolve("a/overlay-web000000000"));
         run(web, "bridge", "fdb", "delete", "02:42:0a:00:01:03", "dev", "vxlan0", "dst", "192.0.2.2");
         run(web, "ip", "link", "add", "left", "type", "bridge");
         run(x, "ip", "address", "delete", "10.0.1.2/24", "dev", "eth0");
-        NetworkNamespace.create(folder.resolve("a/overlay-gone"));
+        NetworkNamespace.create(directory.resolve("a/overlay-gone"));
         assertThat(differences(ofX, new AllocatedAddress(WEB.id(), Subnet.address("10.0.1.4"), "shop.3", true)))
                 .containsExactlyInAnyOrder(
                         "10.0.1.3 is unreachable: no neighbor or FDB entry points to node 192.0.2.2",
                         "interface left is stale: no container uses it",
                         "interface eth0 is missing address 10.0.1.2/24",
-                        "stale namespace of a network without local containers (" + folder + "/a/overlay-gone)",
+                        "stale namespace of a network without local containers (" + directory + "/a/overlay-gone)",
                         "DNS resolves shop.y (10.0.1.3), which is unknown to the managers",
                         "shop.3 (10.0.1.4) is running, but its node has not announced it: it is missing from DNS and"
                                 + " load balancing");
@@ -421,7 +421,7 @@ final class ClusterNetworksTest {
 
     private List<String> differences(AllocatedAddress... given) throws IOException {
         NetworkDiff differences = new NetworkDiff(Map.of());
-        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
+        try (NftablesComparison comparison = new NftablesComparison(directory.resolve("drafts"), differences)) {
             one.compare(comparison, List.of(given));
         }
         return differences.found().stream().map(NetworkDiff.Difference::problem).toList();
@@ -475,7 +475,7 @@ final class ClusterNetworksTest {
                 .isEmpty();
         other.leave(lan.id(), "y");
         assertThat(one.addresses(lan.id(), "dns")).isEmpty();
-        assertThat(folder.resolve("a")).isEmptyDirectory();
+        assertThat(directory.resolve("a")).isEmptyDirectory();
     }
 
     @Test
@@ -487,7 +487,7 @@ final class ClusterNetworksTest {
         assertThatThrownBy(() -> one.join(secret, endpoint("x", "10.0.1.2/24"), x))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("encrypted");
-        assertThat(folder.resolve("a")).isEmptyDirectory();
+        assertThat(directory.resolve("a")).isEmptyDirectory();
         one.join(WEB, endpoint("x", "10.0.1.2/24"), x);
         assertThat(differences()).isEmpty();
     }
@@ -498,7 +498,7 @@ final class ClusterNetworksTest {
         other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
         assertThat(servicesOfOne.inIngress).isTrue();
         assertThat(servicesOfOne.peers).containsExactly(Subnet.address("192.0.2.2"));
-        assertThat(reaches(NetworkNamespace.at(folder.resolve("a/balancer")), "10.0.0.3"))
+        assertThat(reaches(NetworkNamespace.at(directory.resolve("a/balancer")), "10.0.0.3"))
                 .isTrue();
 
         one.join(INGRESS, endpoint("x", "10.0.0.4/24"), container("x"));
@@ -515,7 +515,7 @@ final class ClusterNetworksTest {
         one.leaveCluster();
         assertThat(servicesOfOne.inIngress).isFalse();
         assertThat(servicesOfOther.peers).isEmpty();
-        assertThat(folder.resolve("a")).isEmptyDirectory();
+        assertThat(directory.resolve("a")).isEmptyDirectory();
     }
 
     @Test
@@ -539,13 +539,13 @@ final class ClusterNetworksTest {
         assertThat(reaches(y, "10.0.1.2")).isTrue();
         one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
         assertThat(reaches(x, "10.0.1.3")).isTrue();
-        assertThat(run(NetworkNamespace.at(folder.resolve("gone")), "ip", "-o", "link"))
+        assertThat(run(NetworkNamespace.at(directory.resolve("gone")), "ip", "-o", "link"))
                 .doesNotContain("eth0");
-        assertThat(reaches(NetworkNamespace.at(folder.resolve("a/balancer")), "10.0.0.9"))
+        assertThat(reaches(NetworkNamespace.at(directory.resolve("a/balancer")), "10.0.0.9"))
                 .isTrue();
         one.announce(WEB.id(), "x", EndpointAnnouncement.ofContainer("x", Set.of("box")));
         assertThat(other.addresses(WEB.id(), "box")).containsExactly(Subnet.address("10.0.1.2"));
         one.leave(WEB.id(), "x");
-        assertThat(folder.resolve("a/overlay-web000000000")).doesNotExist();
+        assertThat(directory.resolve("a/overlay-web000000000")).doesNotExist();
     }
 }

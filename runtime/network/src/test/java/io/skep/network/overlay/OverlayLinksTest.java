@@ -40,15 +40,15 @@ final class OverlayLinksTest {
             false);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private NetworkNamespace one;
     private NetworkNamespace other;
 
     @BeforeEach
     void connectHosts() throws IOException {
-        one = NetworkNamespace.create(folder.resolve("one"));
-        other = NetworkNamespace.create(folder.resolve("other"));
+        one = NetworkNamespace.create(directory.resolve("one"));
+        other = NetworkNamespace.create(directory.resolve("other"));
         run(
                 one,
                 "ip",
@@ -61,7 +61,7 @@ final class OverlayLinksTest {
                 "name",
                 "u0",
                 "netns",
-                folder.resolve("other").toString());
+                directory.resolve("other").toString());
         run(one, "ip", "address", "add", "192.0.2.1/24", "dev", "u0");
         run(other, "ip", "address", "add", "192.0.2.2/24", "dev", "u0");
         run(one, "ip", "link", "set", "u0", "up");
@@ -70,7 +70,7 @@ final class OverlayLinksTest {
 
     @AfterEach
     void deleteAll() throws IOException {
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 NetworkNamespace.delete(file);
             }
@@ -86,11 +86,11 @@ final class OverlayLinksTest {
     }
 
     private OverlayLinks open(NetworkNamespace host, String name) throws IOException {
-        return OverlayLinks.open(host, folder.resolve(name), "skep test", NETWORK, 4789, 1450, false);
+        return OverlayLinks.open(host, directory.resolve(name), "skep test", NETWORK, 4789, 1450, false);
     }
 
     private NetworkNamespace container(OverlayLinks links, String name, String... addresses) throws IOException {
-        NetworkNamespace container = NetworkNamespace.create(folder.resolve(name));
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve(name));
         List<Subnet> parsed = List.of(addresses).stream().map(Subnet::parse).toList();
         links.addVeth(container, "veth" + name, "eth0", hardware(name), parsed);
         return container;
@@ -158,14 +158,14 @@ final class OverlayLinksTest {
         ipsec.apply(paths, true);
         OverlayNetwork secret = new OverlayNetwork("n1", "web", NETWORK.segments(), 0, false, false, true);
         try (OverlayLinks here =
-                OverlayLinks.open(one, folder.resolve("here"), "skep test", secret, 4789, 1424, false)) {
+                OverlayLinks.open(one, directory.resolve("here"), "skep test", secret, 4789, 1424, false)) {
             assertThat(here.peerAddresses()).containsExactly(Subnet.address("10.0.1.4"));
             for (String damage : List.of("nft flush ruleset", "ip xfrm policy flush")) {
                 TestHosts.sh(one, damage);
                 assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
                 assertThat(unexpectedPackets(other)).as(damage).isEqualTo(before);
                 NetworkDiff differences = NetworkDiff.repairing(Map.of(), true, _ -> true);
-                try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
+                try (NftablesComparison comparison = new NftablesComparison(directory.resolve("drafts"), differences)) {
                     ipsec.compare(comparison, paths);
                 }
                 assertThat(differences.repairs()).singleElement().returns(null, NetworkDiff.Repair::failure);
@@ -196,7 +196,7 @@ final class OverlayLinksTest {
         again.deleteOtherVeths(Set.of());
         assertThat(run(a, "ip", "-o", "link")).doesNotContain("eth0");
         again.delete();
-        assertThat(NetworkNamespace.existsAt(folder.resolve("here"))).isFalse();
+        assertThat(NetworkNamespace.existsAt(directory.resolve("here"))).isFalse();
         // Nothing is left that would stand in the way of the next.
         open(one, "here").close();
     }

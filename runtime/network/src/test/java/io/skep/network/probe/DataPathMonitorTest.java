@@ -40,7 +40,7 @@ final class DataPathMonitorTest {
             PEER, List.of(InetAddress.ofLiteral("10.0.0.2")), KernelServiceNetwork.probeAddress(PEER));
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final NodeConditions conditions = new NodeConditions(InstantSource.system());
     private final List<AutoCloseable> open = new ArrayList<>();
@@ -53,8 +53,8 @@ final class DataPathMonitorTest {
     }
 
     private NetworkNamespace namespace(String name) throws IOException {
-        open.add(() -> NetworkNamespace.delete(folder.resolve(name)));
-        return NetworkNamespace.create(folder.resolve(name));
+        open.add(() -> NetworkNamespace.delete(directory.resolve(name)));
+        return NetworkNamespace.create(directory.resolve(name));
     }
 
     private static void sh(NetworkNamespace where, String script) throws IOException {

@@ -54,7 +54,7 @@ final class RoutingMeshTest {
     private static final List<Port> PORTS = List.of(new Port("tcp", 8080, 80), new Port("udp", 8080, 80));
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final NodeConditions conditions = new NodeConditions(InstantSource.system());
     private TestNamespaces machines;
@@ -63,7 +63,7 @@ final class RoutingMeshTest {
 
     @BeforeEach
     void createNamespaces() throws IOException {
-        machines = new TestNamespaces(folder);
+        machines = new TestNamespaces(directory);
         machines.bridge("switch", "br0");
         machines.plug("client", "eth0", "10.0.0.100/24", "switch", "br0");
         a = host("a", 1);
@@ -222,7 +222,7 @@ final class RoutingMeshTest {
         // A client that says nothing and tells so at once.
         assertThat(machines.run("a", "busybox nc -w 5 ::1 8080")).isEqualTo("task-b 10.0.0.1\n");
         Path much = Files.writeString(
-                folder.resolve("much"), "head -c 3000000 /dev/zero | tr '\\0' x | busybox nc -w 5 ::1 8080 | wc -c");
+                directory.resolve("much"), "head -c 3000000 /dev/zero | tr '\\0' x | busybox nc -w 5 ::1 8080 | wc -c");
         assertThat(machines.run("a", "sh " + much)).isEqualTo("3000017\n");
         udp("client", "fd00::1", "task-b 10.0.0.1");
         udp("client", "fd00::2", "task-b 10.0.0.1");
@@ -584,7 +584,7 @@ final class RoutingMeshTest {
 
     private List<NetworkDiff.Repair> repair() throws IOException {
         NetworkDiff differences = NetworkDiff.repairing(Map.of(), true, _ -> true);
-        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
+        try (NftablesComparison comparison = new NftablesComparison(directory.resolve("drafts"), differences)) {
             a.compare(comparison);
         }
         return differences.repairs();
@@ -633,7 +633,7 @@ final class RoutingMeshTest {
 
     private List<String> differences() throws IOException {
         NetworkDiff differences = new NetworkDiff(Map.of());
-        try (NftablesComparison comparison = new NftablesComparison(folder.resolve("drafts"), differences)) {
+        try (NftablesComparison comparison = new NftablesComparison(directory.resolve("drafts"), differences)) {
             a.compare(comparison);
         }
         return differences.found().stream().map(NetworkDiff.Difference::problem).toList();

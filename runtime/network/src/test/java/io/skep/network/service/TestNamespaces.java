@@ -31,18 +31,18 @@ final class TestNamespaces implements AutoCloseable {
     /** The kernel completes a handshake between namespaces within the call. */
     private static final int DROPPED_MILLIS = 200;
 
-    private final Path folder;
+    private final Path directory;
     private final Map<String, NetworkNamespace> machines = new LinkedHashMap<>();
     private final List<AutoCloseable> servers = new ArrayList<>();
 
-    TestNamespaces(Path folder) {
-        this.folder = folder;
+    TestNamespaces(Path directory) {
+        this.directory = directory;
     }
 
     NetworkNamespace get(String name) throws IOException {
         NetworkNamespace there = machines.get(name);
         if (there == null) {
-            there = NetworkNamespace.create(folder.resolve(name));
+            there = NetworkNamespace.create(directory.resolve(name));
             machines.put(name, there);
         }
         return there;
@@ -94,7 +94,7 @@ final class TestNamespaces implements AutoCloseable {
     /** Connects a machine with a bridge of another. */
     void plug(String machine, String link, String address, String to, String bridge) throws IOException {
         String other = link + "-" + machine;
-        Path file = folder.resolve(machine);
+        Path file = directory.resolve(machine);
         var _ = get(machine);
         run(to, "ip link add " + other + " type veth peer name " + link + " netns " + file);
         run(to, "ip link set " + other + " master " + bridge + " up");
@@ -219,7 +219,7 @@ final class TestNamespaces implements AutoCloseable {
             server.close();
         }
         for (String name : machines.keySet()) {
-            NetworkNamespace.delete(folder.resolve(name));
+            NetworkNamespace.delete(directory.resolve(name));
         }
     }
 }

@@ -36,14 +36,14 @@ final class VipLoadBalancerTest {
     private static final String SERVICE = "10.9.0.100";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestNamespaces machines;
     private final VipLoadBalancer addresses = new VipLoadBalancer(false, Runnable::run);
 
     @BeforeEach
     void createNamespaces() throws IOException {
-        machines = new TestNamespaces(folder);
+        machines = new TestNamespaces(directory);
         machines.bridge("switch", "br0");
         machines.plug("client", "eth0", "10.9.0.2/24", "switch", "br0");
         for (int i = 1; i <= 3; i++) {

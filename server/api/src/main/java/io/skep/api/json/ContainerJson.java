@@ -269,8 +269,8 @@ public final class ContainerJson {
     }
 
     private static String networkFile(InspectDetails more, String name) {
-        Path folder = more.networkFiles();
-        return folder == null ? "" : folder.resolve(name).toString();
+        Path directory = more.networkFiles();
+        return directory == null ? "" : directory.resolve(name).toString();
     }
 
     /** Who limits memory alone gets as much swap; it is not kept so, as it follows later changes of the memory. */

@@ -97,7 +97,7 @@ class AccessOverTlsTest {
     private static final String REFUSED = " may not ";
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static final FakeNode NODE = new FakeNode();
     private static final List<String> EVERYBODY = List.of("nobody", "vera", "otto", "root", "gone");
@@ -109,14 +109,14 @@ class AccessOverTlsTest {
 
     @BeforeAll
     static void serve() throws Exception {
-        Path certificates = folder.resolve("certs");
+        Path certificates = directory.resolve("certs");
         Instant now = Instant.now();
         CertificateDirectory made = CertificateDirectory.create(certificates, false, Duration.ofDays(9), null, now);
         made.addServer("board", List.of(HostAddress.parse("127.0.0.1")), CertificateOptions.defaults(), now);
         for (String person : EVERYBODY) {
             made.addClient(person, List.of("shop"), List.of("board"), CertificateOptions.defaults(), now);
         }
-        EngineInfo engine = ApiServerTest.engine(folder);
+        EngineInfo engine = ApiServerTest.engine(directory);
         routes = Routes.of(engine, NODE, new EventBuffer(), null).routes();
         server = new ApiServer(engine, NODE, null);
         Path machine = certificates.resolve("machines/board");
@@ -133,7 +133,7 @@ class AccessOverTlsTest {
     /** Tests really change it. */
     @BeforeEach
     void fill() throws Exception {
-        Path certificates = folder.resolve("certs");
+        Path certificates = directory.resolve("certs");
         cluster = FakeCluster.start(ByteString.copyFrom(Files.readAllBytes(certificates.resolve("ca.pem"))));
         NODE.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
         fill("shop");

@@ -19,11 +19,11 @@ class AuditLogTest {
             ApiCaller.newBuilder().setName("anna").addGroups("shop").build();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void entryHasUserActionObjectSourceAndStatus() throws Exception {
-        Path file = folder.resolve("audit.log");
+        Path file = directory.resolve("audit.log");
         AuditLog log = new AuditLog(file);
         log.add(ANNA, "10.0.0.7", "DELETE /services/{id}", "shop_web\n", 200);
         log.add(null, "", "POST /swarm/leave", "", 503);
@@ -40,7 +40,7 @@ class AuditLogTest {
 
     @Test
     void controlAndBidirectionalCharactersAreEscapedInTheFileAndForSyslog() throws Exception {
-        Path file = folder.resolve("audit.log");
+        Path file = directory.resolve("audit.log");
         List<String> sent = new ArrayList<>();
         AuditLog log = new AuditLog(file, (_, line) -> sent.add(line));
         String name = "a\u009b" + Character.toString(0x202e);
@@ -56,14 +56,14 @@ class AuditLogTest {
 
     @Test
     void rotatesFilesAndReadsRotatedOnes() throws Exception {
-        Path file = folder.resolve("audit.log");
+        Path file = directory.resolve("audit.log");
         AuditLog log = new AuditLog(file, 1000, (_, _) -> {});
         for (int i = 0; i < 100; i++) {
             log.add(ANNA, "10.0.0.7", "DELETE /services/{id}", "service " + i, 200);
         }
         Files.write(file, "{\"cut".getBytes(StandardCharsets.UTF_8), StandardOpenOption.APPEND);
 
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             assertThat(files).hasSize(1 + RotatingLineFile.OLD_FILES_MAX);
         }
         assertThat(log.tail(20, _ -> true))
@@ -75,7 +75,7 @@ class AuditLogTest {
     @Test
     void rejectionsDoNotEvictChangesAndAllEntriesAreForwarded() throws Exception {
         List<String> sent = new ArrayList<>();
-        AuditLog log = new AuditLog(folder.resolve("audit.log"), 1000, (_, line) -> sent.add(line));
+        AuditLog log = new AuditLog(directory.resolve("audit.log"), 1000, (_, line) -> sent.add(line));
         log.add(ANNA, "10.0.0.7", "DELETE /services/{id}", "shop_web", 200);
         for (int i = 0; i < 100; i++) {
             log.add(ANNA, "10.0.0.7", "DELETE /services/{id}", "bank_web", 403);

@@ -81,7 +81,7 @@ class ViewerSocketClientsTest {
             """;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void allowsReadRequestsAndDeniesOthersWithReason() throws Exception {
@@ -89,12 +89,12 @@ class ViewerSocketClientsTest {
         try (EngineFixture served = new EngineFixture("");
                 FakeCluster cluster = FakeCluster.start(
                         RootCertificateAuthority.create(Instant.now()).certificatePem());
-                ApiServer server = new ApiServer(ApiServerTest.engine(folder), node, served.engine)) {
+                ApiServer server = new ApiServer(ApiServerTest.engine(directory), node, served.engine)) {
             node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
             // Stock engines, as what is asked of others needs nodes that answer.
             cluster.submit(change ->
                     cluster.localState().nodes().values().forEach(each -> change.put(Kind.NODE, stock(each))));
-            Path administrators = folder.resolve("api.sock");
+            Path administrators = directory.resolve("api.sock");
             server.listen(new ListenAddress.Unix(administrators, ""));
             SocketApi administrator = new SocketApi(administrators);
             String label =
@@ -115,7 +115,7 @@ class ViewerSocketClientsTest {
                     .build());
             Task task = cluster.read().tasks().values().iterator().next();
             cluster.addLog(task, LogStream.LOG_STREAM_STDOUT, "hello\n");
-            Path socket = folder.resolve("proxy/docker.sock");
+            Path socket = directory.resolve("proxy/docker.sock");
             server.listen(new ListenAddress.Scoped(socket, RULE.getSubject()));
             SocketApi proxy = new SocketApi(socket);
 

@@ -38,12 +38,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the responses when the cluster is unavailable, and the format of errors. */
 class ClusterProviderTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FakeNode node = new FakeNode();
 
     private Reply answer(String method, String uri) {
-        Router router = Routes.of(ApiServerTest.engine(folder), node, new EventBuffer(), null);
+        Router router = Routes.of(ApiServerTest.engine(directory), node, new EventBuffer(), null);
         return router.handle(method, uri, new DefaultHttpHeaders(), ByteString.EMPTY);
     }
 
@@ -186,7 +186,7 @@ class ClusterProviderTest {
     }
 
     private Reply create(String kind, int bytes) {
-        Router router = Routes.of(ApiServerTest.engine(folder), node, new EventBuffer(), null);
+        Router router = Routes.of(ApiServerTest.engine(directory), node, new EventBuffer(), null);
         String data = Base64.getEncoder().encodeToString(new byte[bytes]);
         return router.handle(
                 "POST",
@@ -217,7 +217,7 @@ class ClusterProviderTest {
     @Test
     void stopEndsStreamsAndConnections() throws Exception {
         FakeCluster cluster = cluster();
-        ApiServer server = new ApiServer(ApiServerTest.engine(folder), node, null);
+        ApiServer server = new ApiServer(ApiServerTest.engine(directory), node, null);
         InetSocketAddress address = (InetSocketAddress)
                 server.listen(new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null));
         try (Socket events = new Socket(address.getAddress(), address.getPort());

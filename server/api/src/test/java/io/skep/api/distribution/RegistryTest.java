@@ -71,7 +71,7 @@ class RegistryTest {
         node.manage(cluster, FakeCluster.MANAGER_ID, "127.0.0.1");
         served = new EngineFixture("/skep-registry-test", node);
         served.importImage();
-        Path config = served.folder.resolve("config");
+        Path config = served.directory.resolve("config");
         Path plugins = Files.createDirectories(config.resolve("cli-plugins"));
         Files.createSymbolicLink(
                 plugins.resolve("docker-buildx"),
@@ -403,7 +403,7 @@ class RegistryTest {
                 .setUpdateAccess(UpdateAccess.newBuilder().setEnabled(true))
                 .build());
         ApiCaller anna = ApiCaller.newBuilder().setName("anna").build();
-        Router router = Routes.of(ApiServerTest.engine(served.folder), node, new EventBuffer(), served.engine, anna);
+        Router router = Routes.of(ApiServerTest.engine(served.directory), node, new EventBuffer(), served.engine, anna);
         assertThat(ask(router, "POST", "/v2/shop/web/blobs/uploads/")).isEqualTo(202);
         assertThat(ask(router, "POST", "/v2/other/web/blobs/uploads/")).isEqualTo(403);
         assertThat(ask(router, "GET", "/v2/other/web/tags/list")).isEqualTo(403);

@@ -39,7 +39,7 @@ class BuildCacheTest {
     void start() throws Exception {
         served = new EngineFixture("/skep-build-cache-test");
         served.importImage();
-        Path config = served.folder.resolve("config");
+        Path config = served.directory.resolve("config");
         Path plugins = Files.createDirectories(config.resolve("cli-plugins"));
         Files.createSymbolicLink(
                 plugins.resolve("docker-buildx"),
@@ -50,16 +50,16 @@ class BuildCacheTest {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             address = "localhost:" + free.getLocalPort();
         }
-        Path settings = served.folder.resolve("registry.yml");
+        Path settings = served.directory.resolve("registry.yml");
         Files.writeString(
                 settings,
                 "version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: \"%s\"}\n"
-                        .formatted(served.folder.resolve("registry"), address));
+                        .formatted(served.directory.resolve("registry"), address));
         registry = new ProcessBuilder("docker-registry", "serve", settings.toString())
                 .redirectErrorStream(true)
-                .redirectOutput(served.folder.resolve("registry.log").toFile())
+                .redirectOutput(served.directory.resolve("registry.log").toFile())
                 .start();
-        context = Files.createDirectories(served.folder.resolve("context"));
+        context = Files.createDirectories(served.directory.resolve("context"));
     }
 
     @BeforeEach
@@ -190,22 +190,22 @@ class BuildCacheTest {
                 FROM scratch
                 COPY --from=make /word /
                 """);
-        Path folder = served.folder.resolve("platforms");
-        Path archive = served.folder.resolve("platforms.tar");
+        Path directory = served.directory.resolve("platforms");
+        Path archive = served.directory.resolve("platforms.tar");
         docker.ok(
                 "buildx",
                 "build",
                 "--platform=linux/amd64,linux/s390x",
                 "--tag=" + name,
                 "--output=type=registry",
-                "--output=" + folder,
+                "--output=" + directory,
                 "--output=type=oci,dest=" + archive,
                 "--annotation=index:hive=all",
                 "--annotation=manifest[linux/s390x]:comb=one",
                 context.toString());
 
-        assertThat(folder.resolve("linux_amd64/word")).hasContent("for amd64");
-        assertThat(folder.resolve("linux_s390x/word")).hasContent("for s390x");
+        assertThat(directory.resolve("linux_amd64/word")).hasContent("for amd64");
+        assertThat(directory.resolve("linux_s390x/word")).hasContent("for s390x");
         String index =
                 docker.ok("buildx", "imagetools", "inspect", "--raw", name).strip();
         assertThat(index).contains("{\"hive\":\"all\"}");
@@ -225,7 +225,7 @@ class BuildCacheTest {
                                 "--platform",
                                 "linux/amd64,linux/s390x",
                                 "-o",
-                                "type=local,platform-split=false,dest=" + folder,
+                                "type=local,platform-split=false,dest=" + directory,
                                 context.toString())
                         .err())
                 .contains("platform-split=false is not supported for multi-platform builds");

@@ -44,7 +44,7 @@ class BuildClientsTest {
     void start() throws Exception {
         served = new EngineFixture("/skep-build-clients-test");
         served.importImage();
-        Path config = Files.createDirectory(served.folder.resolve("config"));
+        Path config = Files.createDirectory(served.directory.resolve("config"));
         Files.createSymbolicLink(
                 config.resolve("cli-plugins"),
                 Path.of(System.getProperty("skep.newer.docker"), "usr/libexec/docker/cli-plugins"));
@@ -61,7 +61,7 @@ class BuildClientsTest {
 
     @BeforeEach
     void begin() throws IOException {
-        context = Files.createTempDirectory(served.folder, "context");
+        context = Files.createTempDirectory(served.directory, "context");
     }
 
     @AfterAll
@@ -89,7 +89,7 @@ class BuildClientsTest {
                 RUN --mount=type=secret,id=WORD,env=TOLD echo got $TOLD && sleep 1000
                 """);
         ProcessBuilder command = new ProcessBuilder(
-                served.folder.resolve("config/cli-plugins/docker-buildx").toString(),
+                served.directory.resolve("config/cli-plugins/docker-buildx").toString(),
                 "build",
                 "--secret=id=WORD",
                 "--build-arg=API_TOKEN=royal-jelly",
@@ -113,7 +113,7 @@ class BuildClientsTest {
         assertThat(docker.run("buildx", "history", "logs").err()).contains("open-2", "with secrets is not kept");
         assertThat(filesWith("royal-jelly")).isEmpty();
         assertThat(served.engine.containers().all()).isEmpty();
-        assertThat(served.folder.resolve("run/builds")).isEmptyDirectory();
+        assertThat(served.directory.resolve("run/builds")).isEmptyDirectory();
         docker.ok("buildx", "history", "rm", "--all");
         assertThat(docker.ok("buildx", "history", "ls")).hasLineCount(1);
     }
@@ -148,7 +148,9 @@ class BuildClientsTest {
                     context.resolve("Dockerfile"),
                     "FROM bb\nADD http://127.0.0.1:" + server.getLocalPort() + "/" + name + " /\n");
             ProcessBuilder command = new ProcessBuilder(
-                    served.folder.resolve("config/cli-plugins/docker-buildx").toString(), "build", context.toString());
+                    served.directory.resolve("config/cli-plugins/docker-buildx").toString(),
+                    "build",
+                    context.toString());
             command.environment().putAll(docker.environment());
             Process client = command.start();
             try (Socket asked = server.accept()) {
@@ -172,7 +174,7 @@ class BuildClientsTest {
         docker.ok(
                 "import",
                 "--platform=linux/s390x",
-                served.folder.resolve("root.tar").toString(),
+                served.directory.resolve("root.tar").toString(),
                 "foreign");
 
         assertThat(build("FROM foreign\n", "--check").out())
@@ -186,7 +188,7 @@ class BuildClientsTest {
         return new ProcessBuilder(
                         "find", "data", "run", "-xdev", "-type", "f", "-size", "+0", "-exec", "grep", "-l", text, "{}",
                         "+")
-                .directory(served.folder.toFile())
+                .directory(served.directory.toFile())
                 .redirectErrorStream(true)
                 .start()
                 .inputReader()

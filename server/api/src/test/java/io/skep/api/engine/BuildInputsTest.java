@@ -47,7 +47,7 @@ class BuildInputsTest {
     void start() throws Exception {
         served = new EngineFixture("/skep-build-inputs-test");
         served.importImage();
-        Path config = Files.createDirectory(served.folder.resolve("config"));
+        Path config = Files.createDirectory(served.directory.resolve("config"));
         Files.createSymbolicLink(
                 config.resolve("cli-plugins"),
                 Path.of(System.getProperty("skep.newer.docker"), "usr/libexec/docker/cli-plugins"));
@@ -60,7 +60,7 @@ class BuildInputsTest {
                         config.toString(),
                         "TOKEN",
                         "royal-jelly"));
-        webRoot = Files.createDirectory(served.folder.resolve("web"));
+        webRoot = Files.createDirectory(served.directory.resolve("web"));
         Files.writeString(webRoot.resolve("file"), "downloaded");
         web = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         web.createContext("/", this::serve);
@@ -69,7 +69,7 @@ class BuildInputsTest {
 
     @BeforeEach
     void createContext() throws IOException {
-        context = Files.createTempDirectory(served.folder, "context");
+        context = Files.createTempDirectory(served.directory, "context");
     }
 
     @AfterAll
@@ -157,7 +157,7 @@ class BuildInputsTest {
 
     @Test
     void forwardsSshAgentOnlyToStepsThatMountIt() throws Exception {
-        Path key = served.folder.resolve("key");
+        Path key = served.directory.resolve("key");
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "", "-f", key.toString());
         copyWithLibraries("/usr/bin/ssh-add", context.resolve("root"));
         Files.copy(key.resolveSibling("key.pub"), context.resolve("root/key.pub"));
@@ -298,7 +298,7 @@ class BuildInputsTest {
     @Test
     void namedContextsReplaceBaseImageAndCopySource() throws Exception {
         archiveContext("named.tar.gz", "remote");
-        Path base = Files.createTempDirectory(served.folder, "base");
+        Path base = Files.createTempDirectory(served.directory, "base");
         Files.writeString(base.resolve("local"), "local");
 
         Path files = outputOf(build(

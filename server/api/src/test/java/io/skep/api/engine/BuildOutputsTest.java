@@ -44,7 +44,7 @@ class BuildOutputsTest {
     void start() throws Exception {
         served = new EngineFixture("/skep-build-outputs-test");
         served.importImage();
-        Path config = Files.createDirectory(served.folder.resolve("config"));
+        Path config = Files.createDirectory(served.directory.resolve("config"));
         Files.createSymbolicLink(
                 config.resolve("cli-plugins"),
                 Path.of(System.getProperty("skep.newer.docker"), "usr/libexec/docker/cli-plugins"));
@@ -55,9 +55,9 @@ class BuildOutputsTest {
             port = free.getLocalPort();
         }
         Path settings = Files.writeString(
-                served.folder.resolve("registry.yml"),
+                served.directory.resolve("registry.yml"),
                 "version: 0.1\nlog: {accesslog: {disabled: true}}\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: \"127.0.0.1:%d\"}\n"
-                        .formatted(served.folder.resolve("registry"), port));
+                        .formatted(served.directory.resolve("registry"), port));
         registry = new ProcessBuilder("docker-registry", "serve", settings.toString())
                 .redirectErrorStream(true)
                 .start();
@@ -68,8 +68,8 @@ class BuildOutputsTest {
 
     @BeforeEach
     void begin() throws IOException {
-        context = Files.createTempDirectory(served.folder, "context");
-        out = Files.createTempDirectory(served.folder, "out");
+        context = Files.createTempDirectory(served.directory, "context");
+        out = Files.createTempDirectory(served.directory, "out");
         dockerfile("FROM bb\nARG FLAVOUR\nRUN cat /proc/sys/kernel/random/uuid >/word\nCMD [\"cat\", \"/word\"]\n");
     }
 

@@ -59,7 +59,7 @@ class BuildStepsTest {
         docker = new DockerCli(
                 DockerCli.programs().findFirst().orElseThrow(),
                 Map.of("DOCKER_HOST", "unix://" + served.socket(), "DOCKER_BUILDKIT", "0"));
-        context = served.folder.resolve("context");
+        context = served.directory.resolve("context");
         for (String file : List.of("a/one.txt", "a/b/two.txt", "a/b/c/three.txt", "a/b/other", "d/four.txt")) {
             Path path = context.resolve(file);
             Files.createDirectories(path.getParent());
@@ -102,7 +102,7 @@ class BuildStepsTest {
             // To remove an image collects all that nothing keeps.
             docker.ok(
                     "rmi",
-                    docker.ok("import", served.folder.resolve("root.tar").toString())
+                    docker.ok("import", served.directory.resolve("root.tar").toString())
                             .strip());
             try (MountedRoot files = second.open(tree)) {
                 assertThat(files.path().resolve("file")).hasContent("kept");
@@ -194,7 +194,7 @@ class BuildStepsTest {
         assertThat(said(build(dockerfile, "--target", "tools", "-t", "tools"))).isEmpty();
 
         assertThat(keptBytes("/noise")).isBetween(6_000_000L, 6_500_000L);
-        String saved = served.folder.resolve("tools.tar").toString();
+        String saved = served.directory.resolve("tools.tar").toString();
         docker.ok("save", "-o", saved, "tools");
         served.engine.pruneBuildCache(_ -> true);
         docker.ok("rmi", "tools");
@@ -213,10 +213,10 @@ class BuildStepsTest {
     @Test
     void preservesFileCapabilitiesAcrossStages() throws Exception {
         byte[] bindsLowPorts = HexFormat.of().parseHex("0100000200040000" + "00".repeat(12));
-        Path program = Files.writeString(served.folder.resolve("server"), "");
+        Path program = Files.writeString(served.directory.resolve("server"), "");
         Files.setAttribute(program, "unix:mode", 0755);
         LinuxFiles.setExtendedAttribute(program, LinuxFiles.CAPABILITY, bindsLowPorts);
-        try (ConfinedRoot root = ConfinedRoot.of(served.folder);
+        try (ConfinedRoot root = ConfinedRoot.of(served.directory);
                 ConfinedRoot.Entry place = root.entry("server", false);
                 OutputStream out = Files.newOutputStream(context.resolve("server.tar"))) {
             TreeArchive.write(place, "server", _ -> true, out);
@@ -318,7 +318,7 @@ class BuildStepsTest {
         assertThat(docker.ok("inspect", "told")).doesNotContain("hive-secret");
         assertThatThrownBy(() -> buildWithSecret("FROM bb\nRUN --mount=type=secret,id=none,required true\n"))
                 .hasMessageContaining("secret none: not found");
-        assertThat(served.folder.resolve("run/builds")).isEmptyDirectory();
+        assertThat(served.directory.resolve("run/builds")).isEmptyDirectory();
     }
 
     /** Builds for a client that gives one secret; returns what the programs said. */

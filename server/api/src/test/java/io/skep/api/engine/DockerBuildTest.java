@@ -42,7 +42,7 @@ class DockerBuildTest {
         docker = new DockerCli(
                 DockerCli.programs().findFirst().orElseThrow(),
                 Map.of("DOCKER_HOST", "unix://" + served.socket(), "DOCKER_BUILDKIT", "0"));
-        context = served.folder.resolve("context");
+        context = served.directory.resolve("context");
         Files.createDirectories(context.resolve("folder"));
         Files.writeString(context.resolve("a.txt"), "a\n");
         Files.writeString(context.resolve("folder/b"), "b\n");
@@ -50,7 +50,7 @@ class DockerBuildTest {
 
     /** Returns the command line with the plugin that speaks to BuildKit. */
     private DockerCli buildx() throws IOException {
-        Path config = served.folder.resolve("config");
+        Path config = served.directory.resolve("config");
         Path plugins = config.resolve("cli-plugins");
         if (!Files.exists(plugins)) {
             Files.createDirectories(plugins);
@@ -70,7 +70,7 @@ class DockerBuildTest {
 
     @Test
     void exportsReproduciblyToClient() throws Exception {
-        Path here = Files.createDirectories(served.folder.resolve("sent"));
+        Path here = Files.createDirectories(served.directory.resolve("sent"));
         Files.writeString(here.resolve("Dockerfile"), """
                 FROM bb AS made
                 RUN echo made >/made && busybox ln /made /again && busybox mkdir -m 1750 /kept
@@ -103,9 +103,9 @@ class DockerBuildTest {
         leavesNothing();
     }
 
-    private static void git(Path folder, String... arguments) throws Exception {
+    private static void git(Path directory, String... arguments) throws Exception {
         List<String> command = new ArrayList<>(
-                List.of("git", "-c", "user.name=bee", "-c", "user.email=bee@example.com", "-C", folder.toString()));
+                List.of("git", "-c", "user.name=bee", "-c", "user.email=bee@example.com", "-C", directory.toString()));
         command.addAll(List.of(arguments));
         assertThat(new ProcessBuilder(command)
                         .redirectErrorStream(true)
@@ -118,7 +118,7 @@ class DockerBuildTest {
 
     @Test
     void fetchesRemoteSources() throws Exception {
-        Path files = Files.createDirectories(served.folder.resolve("server"));
+        Path files = Files.createDirectories(served.directory.resolve("server"));
         Path repository = Files.createDirectories(files.resolve("r"));
         Files.createDirectories(repository.resolve("part"));
         git(repository, "init", "--quiet", "-b", "trunk");
@@ -130,7 +130,7 @@ class DockerBuildTest {
         try {
             String address = "127.0.0.1:" + server.getAddress().getPort();
             String digest = Digests.of(Files.readAllBytes(files.resolve("file")));
-            Path named = Files.createDirectories(served.folder.resolve("named"));
+            Path named = Files.createDirectories(served.directory.resolve("named"));
             Files.writeString(named.resolve("own"), "named\n");
             Files.writeString(repository.resolve("part/Dockerfile"), """
                     FROM bb
@@ -164,7 +164,7 @@ class DockerBuildTest {
 
     @Test
     void transfersOnlyChangedFiles() throws Exception {
-        Path here = Files.createDirectories(served.folder.resolve("changing"));
+        Path here = Files.createDirectories(served.directory.resolve("changing"));
         Files.writeString(here.resolve("Dockerfile"), "FROM scratch\nCOPY *.txt /\n");
         Instant exact = Instant.parse("2024-05-06T07:08:09.123456789Z");
         Instant whole = Instant.parse("2024-05-06T07:08:09Z");
@@ -178,7 +178,7 @@ class DockerBuildTest {
             }
             LinuxFiles.setModified(here.resolve("exact.txt"), exact);
             LinuxFiles.setModified(here.resolve("whole.txt"), whole);
-            Path out = served.folder.resolve("changed-" + word);
+            Path out = served.directory.resolve("changed-" + word);
             buildx().ok("buildx", "build", "--output=" + out, here.toString());
             seen.add(Files.readString(out.resolve("exact.txt")) + Files.readString(out.resolve("whole.txt")));
             assertThat(out.resolve("new-" + word + ".txt")).exists();
@@ -186,7 +186,7 @@ class DockerBuildTest {
 
         // That the old one is there shows that it was not sent again: its size and time say that it is the same.
         assertThat(seen).containsExactly("oneone", "onetwo");
-        assertThat(served.folder.resolve("changed-two/new-one.txt")).doesNotExist();
+        assertThat(served.directory.resolve("changed-two/new-one.txt")).doesNotExist();
     }
 
     @AfterAll
@@ -205,8 +205,8 @@ class DockerBuildTest {
 
     private void leavesNothing() throws Exception {
         assertThat(served.engine.containers().all()).isEmpty();
-        assertThat(served.folder.resolve("data/engine/builds")).isEmptyDirectory();
-        assertThat(served.folder.resolve("run/builds")).isEmptyDirectory();
+        assertThat(served.directory.resolve("data/engine/builds")).isEmptyDirectory();
+        assertThat(served.directory.resolve("run/builds")).isEmptyDirectory();
     }
 
     @Test
@@ -244,8 +244,8 @@ class DockerBuildTest {
 
     @Test
     void extractsWithOwnerAndOmitsIgnoredDockerfile() throws Exception {
-        Path here = Files.createDirectories(served.folder.resolve("ignoring"));
-        Files.copy(served.folder.resolve("root.tar"), here.resolve("root.tar"));
+        Path here = Files.createDirectories(served.directory.resolve("ignoring"));
+        Files.copy(served.directory.resolve("root.tar"), here.resolve("root.tar"));
         Files.writeString(here.resolve(".dockerignore"), "Dockerfile\n.dockerignore\n");
         Files.writeString(here.resolve("Dockerfile"), """
                 FROM bb

@@ -48,13 +48,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DockerContainersTest {
     private static final int INPUT_BYTES = 3_000_000;
 
-    private Path folder;
+    private Path directory;
     private EngineFixture served;
 
     @BeforeAll
     void start() throws Exception {
         served = new EngineFixture("/skep-api-test");
-        folder = served.folder;
+        directory = served.directory;
         served.importImage();
     }
 
@@ -76,7 +76,7 @@ class DockerContainersTest {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_"));
         builder.environment().put("DOCKER_HOST", "unix://" + socket());
-        Path err = folder.resolve("err");
+        Path err = directory.resolve("err");
         Process process = builder.redirectError(err.toFile()).start();
         Thread.ofVirtual().start(() -> {
             try (var in = process.getOutputStream()) {

@@ -28,7 +28,7 @@ class FullDiskTest {
     void containerKeepsRunningAndLoggingResumesWhenSpaceIsFreed() throws Exception {
         try (EngineFixture served = new EngineFixture("/skep-disk-test")) {
             served.importImage();
-            Path disk = served.folder.resolve("data/engine/containers");
+            Path disk = served.directory.resolve("data/engine/containers");
             run("mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", disk.toString());
             DockerCli docker = DockerCli.on(DockerCli.programs().findFirst().orElseThrow(), served.socket());
             try (LogCapture log = new LogCapture()) {
@@ -68,9 +68,9 @@ class FullDiskTest {
     @Test
     void buildsAndContainersReleaseDiskSpace() throws Exception {
         // Short, for the paths of sockets.
-        Path folder = Files.createTempDirectory(Path.of("/var/tmp"), "");
-        Path disk = Files.createDirectory(folder.resolve("d"));
-        Path context = Files.createDirectory(folder.resolve("context"));
+        Path directory = Files.createTempDirectory(Path.of("/var/tmp"), "");
+        Path disk = Files.createDirectory(directory.resolve("d"));
+        Path context = Files.createDirectory(directory.resolve("context"));
         run("mkfs.ext4", "-q", "-m0", disk + ".img", "64M");
         run("mount", "-o", "loop", disk + ".img", disk.toString());
         try (EngineFixture served = new EngineFixture("/skep-filled-disk-test", new FakeNode(), disk)) {
@@ -95,7 +95,7 @@ class FullDiskTest {
             }
         } finally {
             run("umount", "--lazy", disk.toString());
-            AtomicFiles.deleteTree(folder);
+            AtomicFiles.deleteTree(directory);
         }
     }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(120)
 @Tag("privileged")
 final class ImageEndpointsTest {
-    private Path folder;
+    private Path directory;
     private Process registry;
     private String address;
     private EngineFixture served;
@@ -37,18 +37,18 @@ final class ImageEndpointsTest {
     @BeforeAll
     void start() throws Exception {
         served = new EngineFixture("");
-        folder = served.folder;
+        directory = served.directory;
         startRegistry();
-        Files.createDirectories(folder.resolve("files/bin"));
-        Files.copy(Path.of("/bin/busybox"), folder.resolve("files/bin/echo"));
+        Files.createDirectories(directory.resolve("files/bin"));
+        Files.copy(Path.of("/bin/busybox"), directory.resolve("files/bin/echo"));
         // More than a request may have that is not streamed.
-        Files.write(folder.resolve("files/large"), new byte[12 << 20]);
+        Files.write(directory.resolve("files/large"), new byte[12 << 20]);
         run(
                 "tar",
                 "-C",
-                folder.resolve("files").toString(),
+                directory.resolve("files").toString(),
                 "-cf",
-                folder.resolve("files.tar").toString(),
+                directory.resolve("files.tar").toString(),
                 ".");
     }
 
@@ -58,20 +58,20 @@ final class ImageEndpointsTest {
             port = socket.getLocalPort();
         }
         address = "localhost:" + port;
-        Files.writeString(folder.resolve("registry.yml"), """
+        Files.writeString(directory.resolve("registry.yml"), """
                 version: 0.1
                 storage:
                   filesystem:
                     rootdirectory: %s
                 http:
                   addr: 127.0.0.1:%d
-                """.formatted(folder.resolve("registry"), port));
+                """.formatted(directory.resolve("registry"), port));
         registry = new ProcessBuilder(
                         "docker-registry",
                         "serve",
-                        folder.resolve("registry.yml").toString())
+                        directory.resolve("registry.yml").toString())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("registry.log").toFile())
+                .redirectOutput(directory.resolve("registry.log").toFile())
                 .start();
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (true) {
@@ -94,7 +94,7 @@ final class ImageEndpointsTest {
     }
 
     private String list(String version) throws Exception {
-        Path answer = folder.resolve("list");
+        Path answer = directory.resolve("list");
         String url = "http://localhost/v" + version + "/images/json";
         run(
                 "curl",
@@ -118,7 +118,7 @@ final class ImageEndpointsTest {
     void imagesRoundTripWithDockerCli(String program) throws Exception {
         DockerCli docker = DockerCli.on(program, served.socket());
         String name = address + "/hive/bee:1";
-        String files = folder.resolve("files.tar").toString();
+        String files = directory.resolve("files.tar").toString();
         String id = docker.ok("import", "-c", "CMD [\"/bin/echo\",\"hi\"]", files, name)
                 .strip();
         assertThat(id).startsWith("sha256:");
@@ -133,12 +133,12 @@ final class ImageEndpointsTest {
         assertThat(list("1.51")).contains("\"Containers\":1,");
         assertThat(list("1.50")).contains("\"Containers\":-1,");
         docker.ok("cp", files, "filled:/copy");
-        Path copy = folder.resolve("copy");
+        Path copy = directory.resolve("copy");
         docker.ok("cp", "filled:/copy", copy.toString());
         assertThat(Files.mismatch(copy, Path.of(files))).isEqualTo(-1);
         docker.ok("rm", "filled");
         Files.delete(copy);
-        Path saved = folder.resolve("saved.tar");
+        Path saved = directory.resolve("saved.tar");
         docker.ok("save", "-o", saved.toString(), "bee:two", name);
         assertThat(docker.ok("rmi", name, "bee:two"))
                 .contains("Untagged: " + name, "Untagged: bee:two", "Deleted: " + id);
@@ -159,12 +159,12 @@ final class ImageEndpointsTest {
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
     void loginYieldsReusableIdentityToken(String program) throws Exception {
-        Path home = Files.createTempDirectory(folder, "login");
+        Path home = Files.createTempDirectory(directory, "login");
         try (TokenRegistry closed = new TokenRegistry(home, "127.0.0.1")) {
             DockerCli docker = new DockerCli(
                     program, Map.of("DOCKER_HOST", "unix://" + served.socket(), "DOCKER_CONFIG", home.toString()));
             String name = closed.address + "/hive/secret:1";
-            String id = docker.ok("import", folder.resolve("files.tar").toString(), name)
+            String id = docker.ok("import", directory.resolve("files.tar").toString(), name)
                     .strip();
             assertThat(docker.run("login", "-u", "bee", "-p", "wax", closed.address)
                             .err())

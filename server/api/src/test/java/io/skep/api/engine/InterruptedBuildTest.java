@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Timeout;
 class InterruptedBuildTest {
     @Test
     void nextStartCleansUp() throws Exception {
-        Path folder = Files.createTempDirectory(Path.of("/var/tmp"), "skep-build-left");
-        EngineSettings settings = EngineFixture.settings(folder, "/skep-build-left");
-        Path files = folder.resolve("data/engine/builds");
-        Path mounts = folder.resolve("run/builds");
+        Path directory = Files.createTempDirectory(Path.of("/var/tmp"), "skep-build-left");
+        EngineSettings settings = EngineFixture.settings(directory, "/skep-build-left");
+        Path files = directory.resolve("data/engine/builds");
+        Path mounts = directory.resolve("run/builds");
         try {
             try (Engine engine = new Engine(settings, new NodeConditions(InstantSource.system()))) {
                 BuildWorkspace cutOff = engine.newBuildWorkspace();
@@ -41,7 +41,7 @@ class InterruptedBuildTest {
                 assertThat(mounts).isEmptyDirectory();
             }
         } finally {
-            AtomicFiles.deleteTree(folder);
+            AtomicFiles.deleteTree(directory);
         }
     }
 }

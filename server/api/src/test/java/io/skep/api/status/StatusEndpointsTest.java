@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class StatusEndpointsTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FakeNode node = new FakeNode();
     private final FakeCluster cluster =
@@ -57,7 +57,7 @@ class StatusEndpointsTest {
     }
 
     private String get(String path) {
-        Reply reply = Routes.of(ApiServerTest.engine(folder), node, new EventBuffer(), null)
+        Reply reply = Routes.of(ApiServerTest.engine(directory), node, new EventBuffer(), null)
                 .handle("GET", path, EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
         return ((Reply.Buffered) reply).body().toStringUtf8().replace('"', '\'');
     }

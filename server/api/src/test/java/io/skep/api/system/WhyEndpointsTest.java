@@ -22,7 +22,7 @@ class WhyEndpointsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FakeNode node = new FakeNode();
     private FakeCluster cluster;
@@ -34,8 +34,8 @@ class WhyEndpointsTest {
         cluster =
                 FakeCluster.start(RootCertificateAuthority.create(Instant.now()).certificatePem());
         node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
-        server = new ApiServer(ApiServerTest.engine(folder), node, null);
-        Path socket = folder.resolve("api.sock");
+        server = new ApiServer(ApiServerTest.engine(directory), node, null);
+        Path socket = directory.resolve("api.sock");
         server.listen(new ListenAddress.Unix(socket, ""));
         api = new SocketApi(socket);
     }

@@ -112,7 +112,7 @@ final class SimulatedEngine {
     private final Map<String, Container> containers = new LinkedHashMap<>();
     private final Set<String> everStarted = new HashSet<>();
     private final TaskStore memory = new MemoryTaskStore();
-    private @Nullable Path folder;
+    private @Nullable Path directory;
     private @Nullable FileTaskStore files;
 
     /** What the daemon last stored: each task's status, and the networks. */
@@ -174,13 +174,13 @@ final class SimulatedEngine {
         }
         try {
             closeStore();
-            if (folder == null) {
+            if (directory == null) {
                 // Forcing files to a real disk would take longer than the rest of the run.
-                folder = Files.isWritable(MEMORY)
+                directory = Files.isWritable(MEMORY)
                         ? Files.createTempDirectory(MEMORY, "skep-simulation")
                         : Files.createTempDirectory("skep-simulation");
             }
-            files = new FileTaskStore(folder);
+            files = new FileTaskStore(directory);
             return files;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -198,9 +198,9 @@ final class SimulatedEngine {
     void discard() {
         try {
             closeStore();
-            if (folder != null) {
-                AtomicFiles.deleteTree(folder);
-                folder = null;
+            if (directory != null) {
+                AtomicFiles.deleteTree(directory);
+                directory = null;
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -76,19 +76,19 @@ public final class MutationTesting {
     /** Mutates the classes, tries the mutants in another JVM, and returns its exit status. */
     public static int run(PlantedBugRunner planting, Settings settings, Consumer<String> out)
             throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("skep-mutants");
+        Path directory = Files.createTempDirectory("skep-mutants");
         try {
             Mutator mutator = new Mutator();
             for (Class<?> module : MODULES) {
-                mutate(mutator, module, folder);
+                mutate(mutator, module, directory);
             }
-            Files.write(folder.resolve(LIST), mutator.mutants());
+            Files.write(directory.resolve(LIST), mutator.mutants());
             Process process = planting.java(
-                            folder,
+                            directory,
                             List.of(),
                             MutationTesting.class,
                             Stream.of(
-                                            folder.resolve(LIST),
+                                            directory.resolve(LIST),
                                             settings.sample(),
                                             settings.start(),
                                             settings.seeds(),
@@ -101,7 +101,7 @@ public final class MutationTesting {
             process.inputReader(StandardCharsets.UTF_8).lines().forEach(out);
             return process.waitFor();
         } finally {
-            AtomicFiles.deleteTree(folder);
+            AtomicFiles.deleteTree(directory);
         }
     }
 

@@ -87,12 +87,12 @@ public final class PlantedBugRunner {
     }
 
     /** Prepares a JVM in which the classes of a directory replace the real ones. */
-    ProcessBuilder java(Path folder, List<String> flags, Class<?> entryPoint, List<String> arguments) {
+    ProcessBuilder java(Path directory, List<String> flags, Class<?> entryPoint, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
         command.addAll(options.subList(0, options.size() - 1));
-        command.add(folder + ":" + classPath());
+        command.add(directory + ":" + classPath());
         command.add(entryPoint.getName());
         command.addAll(arguments);
         return new ProcessBuilder(command);
@@ -100,11 +100,11 @@ public final class PlantedBugRunner {
 
     /** Runs seeds with a bug until one breaks a rule; returns what the simulation says of it, or "" when none does. */
     String find(PlantedBug bug) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("skep-planted");
+        Path directory = Files.createTempDirectory("skep-planted");
         try {
-            compile(List.of(bug), folder);
+            compile(List.of(bug), directory);
             Process process = java(
-                            folder,
+                            directory,
                             // One thread, because two bugs are tried at a time.
                             List.of("-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=1"),
                             main,
@@ -118,7 +118,7 @@ public final class PlantedBugRunner {
                     .findFirst()
                     .orElse("");
         } finally {
-            AtomicFiles.deleteTree(folder);
+            AtomicFiles.deleteTree(directory);
         }
     }
 

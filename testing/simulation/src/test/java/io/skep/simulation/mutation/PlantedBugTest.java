@@ -23,7 +23,7 @@ class PlantedBugTest {
 
     /** Fails when a change to the product code invalidates a planted bug. */
     @Test
-    void allPlantedBugsCompile(@TempDir Path folder) throws IOException {
+    void allPlantedBugsCompile(@TempDir Path directory) throws IOException {
         List<PlantedBug> left = new ArrayList<>(PlantedBug.ALL);
         for (int round = 0; !left.isEmpty(); round++) {
             List<PlantedBug> atOnce = new ArrayList<>();
@@ -32,7 +32,7 @@ class PlantedBugTest {
                     atOnce.add(bug);
                 }
             }
-            planting.compile(atOnce, folder.resolve("round" + round));
+            planting.compile(atOnce, directory.resolve("round" + round));
             left.removeAll(atOnce);
         }
     }

@@ -49,7 +49,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
 
     private final boolean keepsGit;
 
-    private final Map<String, Path> folders = new HashMap<>();
+    private final Map<String, Path> directories = new HashMap<>();
     private final List<BuildWorkspace.CacheDirectory> kept = new ArrayList<>();
     private final Map<Path, String> versions = new ConcurrentHashMap<>();
     private List<String> ignored = List.of();
@@ -83,27 +83,27 @@ public final class SessionContext implements BuildContext, AutoCloseable {
      */
     public String readDockerfile(String place, String name) throws Exception {
         if (!address.isEmpty()) {
-            folders.put(CONTEXT, fetch(name));
+            directories.put(CONTEXT, fetch(name));
         }
-        Path folder = folders.get(CONTEXT);
-        if (folder == null || !place.isEmpty()) {
-            folder = workspace.directory().resolve("dockerfile");
+        Path directory = directories.get(CONTEXT);
+        if (directory == null || !place.isEmpty()) {
+            directory = workspace.directory().resolve("dockerfile");
             client.session()
                     .receive(
                             place.isEmpty() ? "dockerfile" : place,
                             Map.of("followpaths", List.of(name, name + ".dockerignore", "dockerfile")),
-                            folder,
+                            directory,
                             Optional.empty());
         }
-        Optional<String> text = ContextFiles.text(folder, name);
+        Optional<String> text = ContextFiles.text(directory, name);
         if (text.isEmpty() && name.equals("Dockerfile")) {
-            text = ContextFiles.text(folder, "dockerfile");
+            text = ContextFiles.text(directory, "dockerfile");
         }
         if (text.isEmpty()) {
             throw EngineException.invalid("failed to read dockerfile: open " + name + ": no such file or directory");
         }
         if (address.isEmpty()) {
-            Optional<String> own = ContextFiles.text(folder, name + ".dockerignore");
+            Optional<String> own = ContextFiles.text(directory, name + ".dockerignore");
             ignored = own.isPresent() ? IgnoreFile.patterns(own.get()) : ignorePatterns(CONTEXT);
         }
         return text.get();
@@ -115,9 +115,9 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     }
 
     private List<String> ignorePatterns(String place) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory(workspace.directory(), "ignore");
-        client.session().receive(place, Map.of("followpaths", List.of(".dockerignore")), folder, Optional.empty());
-        return ContextFiles.text(folder, ".dockerignore")
+        Path directory = Files.createTempDirectory(workspace.directory(), "ignore");
+        client.session().receive(place, Map.of("followpaths", List.of(".dockerignore")), directory, Optional.empty());
+        return ContextFiles.text(directory, ".dockerignore")
                 .map(IgnoreFile::patterns)
                 .orElse(List.of());
     }
@@ -172,7 +172,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
             throw failure;
         }
         try {
-            Path known = folders.get(CONTEXT);
+            Path known = directories.get(CONTEXT);
             return known == null ? receive("[internal] load build context", CONTEXT, ignored, null) : known;
         } catch (IOException e) {
             failure = e;
@@ -183,13 +183,13 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     @Override
     public synchronized Path directory(BuildStep.NamedContext files, String name)
             throws IOException, InterruptedException {
-        Path known = folders.get(name);
+        Path known = directories.get(name);
         return known == null ? receive(files.label().title(), name, ignorePatterns(name), files) : known;
     }
 
     @Override
-    public Optional<String> version(Path folder) {
-        return Optional.ofNullable(versions.get(folder));
+    public Optional<String> version(Path directory) {
+        return Optional.ofNullable(versions.get(directory));
     }
 
     private Path receive(String title, String place, List<String> excluded, BuildStep.@Nullable NamedContext files)
@@ -212,13 +212,14 @@ public final class SessionContext implements BuildContext, AutoCloseable {
                 : Optional.of(workspace.localSourceCopy(
                         place, String.join("\0", session.sharedKey(), place, patterns.toString())));
         copy.ifPresent(kept::add);
-        Path folder = copy.isPresent() ? copy.get().path() : Files.createTempDirectory(workspace.directory(), CONTEXT);
+        Path directory =
+                copy.isPresent() ? copy.get().path() : Files.createTempDirectory(workspace.directory(), CONTEXT);
         try {
             feed.runAsVertex(title, () -> {
                 FileReceiver.Received received =
-                        session.receive(place, patterns, folder, copy.flatMap(LocalSourceCopy::previousState));
+                        session.receive(place, patterns, directory, copy.flatMap(LocalSourceCopy::previousState));
                 copy.ifPresent(each -> each.recordState(received.state()));
-                versions.put(folder, received.state().version());
+                versions.put(directory, received.state().version());
                 feed.reportStatus(title, "transferring " + place + ":", received.bytes());
                 return received;
             });
@@ -227,8 +228,8 @@ public final class SessionContext implements BuildContext, AutoCloseable {
         } catch (Exception e) {
             throw new IOException(String.valueOf(e.getMessage()), e);
         }
-        folders.put(place, folder);
-        return folder;
+        directories.put(place, directory);
+        return directory;
     }
 
     /** Lets other builds have the copies. */

@@ -42,12 +42,12 @@ public final class BuildHistory {
     public static final int RECORDS_MAX = 50;
     private static final Logger LOG = LoggerFactory.getLogger(BuildHistory.class);
 
-    private final Path folder;
+    private final Path directory;
     private final Map<String, BuildRecord> running = new HashMap<>();
     private final Set<Consumer<BuildHistoryEvent>> listeners = new CopyOnWriteArraySet<>();
 
-    public BuildHistory(Path folder) {
-        this.folder = folder;
+    public BuildHistory(Path directory) {
+        this.directory = directory;
     }
 
     public synchronized void started(BuildRecord record) {
@@ -64,14 +64,14 @@ public final class BuildHistory {
                 each.writeDelimitedTo(content);
             }
             Files.createDirectories(
-                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             for (Path old : files().stream().skip(RECORDS_MAX - 1).toList()) {
                 Files.delete(old);
             }
             AtomicFiles.write(file(record.getRef()), content.toByteArray());
             Files.setLastModifiedTime(file(record.getRef()), FileTime.from(Times.of(record.getCompletedAt())));
         } catch (IOException e) {
-            LOG.warn("build: failed to write history record in {}: {}", folder, e.getMessage());
+            LOG.warn("build: failed to write history record in {}: {}", directory, e.getMessage());
         }
         publish(BuildHistoryEvent.Type.COMPLETE, record);
     }
@@ -130,13 +130,13 @@ public final class BuildHistory {
 
     /** A client makes the reference up, so it is no name for a file. */
     private Path file(String reference) {
-        return folder.resolve(
+        return directory.resolve(
                 Digests.of(reference.getBytes(StandardCharsets.UTF_8)).substring("sha256:".length()));
     }
 
     /** Returns all files, the newest first. */
     private List<Path> files() {
-        return Stream.ofNullable(folder.toFile().listFiles())
+        return Stream.ofNullable(directory.toFile().listFiles())
                 .flatMap(Stream::of)
                 .sorted(Comparator.comparingLong(File::lastModified).reversed())
                 .map(File::toPath)

@@ -95,7 +95,7 @@ public final class ClientSession implements AutoCloseable {
      * @param before what is in the folder, if that is known
      */
     public FileReceiver.Received receive(
-            String place, Map<String, List<String>> options, Path folder, Optional<LocalSourceCopy.State> before)
+            String place, Map<String, List<String>> options, Path directory, Optional<LocalSourceCopy.State> before)
             throws IOException, InterruptedException {
         Metadata headers = new Metadata();
         headers.put(metadataKey("dir-name"), place);
@@ -109,7 +109,7 @@ public final class ClientSession implements AutoCloseable {
             }
         });
         try (FileSyncCall call = new FileSyncCall(channel, headers)) {
-            return new FileReceiver(call, folder).receive(before);
+            return new FileReceiver(call, directory).receive(before);
         } catch (StatusException e) {
             throw new IOException(
                     e.getStatus().getDescription() == null
@@ -171,11 +171,11 @@ public final class ClientSession implements AutoCloseable {
     }
 
     /** Sends what is in a folder to where the client wants it. */
-    public void send(int exporter, Path folder) throws IOException, InterruptedException {
+    public void send(int exporter, Path directory) throws IOException, InterruptedException {
         BlockingClientCall<Packet, Packet> call = ClientCalls.blockingBidiStreamingCall(
                 exporterChannel(exporter, Map.of()), SEND_PACKETS, CallOptions.DEFAULT);
         try {
-            new FileSender(call).send(folder);
+            new FileSender(call).send(directory);
         } catch (StatusException e) {
             throw transferFailed(e);
         } finally {

@@ -44,8 +44,8 @@ final class FileSender {
         this.call = call;
     }
 
-    void send(Path folder) throws IOException, StatusException, InterruptedException {
-        list(folder, "");
+    void send(Path directory) throws IOException, StatusException, InterruptedException {
+        list(directory, "");
         // The end of the list is an empty one.
         call.write(Packet.getDefaultInstance());
         Packet packet = call.read();
@@ -60,14 +60,14 @@ final class FileSender {
         call.halfClose();
     }
 
-    private void list(Path folder, String parent) throws IOException, StatusException, InterruptedException {
+    private void list(Path directory, String parent) throws IOException, StatusException, InterruptedException {
         List<Path> names = new ArrayList<>();
-        try (DirectoryStream<Path> each = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             each.forEach(path -> names.add(path.getFileName()));
         }
         names.sort((one, other) -> Arrays.compareUnsigned(bytes(one), bytes(other)));
         for (Path name : names) {
-            Path path = folder.resolve(name);
+            Path path = directory.resolve(name);
             Status status = Status.of(path, LinkOption.NOFOLLOW_LINKS);
             String whole = parent + FileNames.decode(name);
             if (GoFileMode.isTransferable(status)) {

@@ -26,8 +26,8 @@ class BuildHistoryTest {
     }
 
     @Test
-    void keepsRecentBuildsAcrossRestart(@TempDir Path folder) throws IOException {
-        BuildHistory history = new BuildHistory(folder);
+    void keepsRecentBuildsAcrossRestart(@TempDir Path directory) throws IOException {
+        BuildHistory history = new BuildHistory(directory);
         for (int i = 0; i <= BuildHistory.RECORDS_MAX; i++) {
             history.completed(
                     BuildRecord.newBuilder()
@@ -36,9 +36,9 @@ class BuildHistoryTest {
                             .build(),
                     List.of(output("of " + i)));
         }
-        Files.writeString(folder.resolve("cut-off.new"), "damaged");
+        Files.writeString(directory.resolve("cut-off.new"), "damaged");
 
-        BuildHistory next = new BuildHistory(folder);
+        BuildHistory next = new BuildHistory(directory);
         List<String> found = new ArrayList<>();
         next.subscribe(
                 BuildHistoryRequest.newBuilder().setEarlyExit(true).build(),

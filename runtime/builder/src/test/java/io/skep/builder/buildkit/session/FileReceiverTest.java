@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the cached copy of a client directory across transfers. */
 @Tag("privileged")
 class FileReceiverTest {
-    private static final Stat FOLDER = stat("d", GoFileMode.DIRECTORY | 0755).build();
+    private static final Stat DIRECTORY = stat("d", GoFileMode.DIRECTORY | 0755).build();
     private static final Stat FILE = stat("d/f", 0644).setSize(3).build();
     private static final Stat LINK = stat("l", GoFileMode.LINK).setLinkname("d").build();
 
@@ -68,15 +68,18 @@ class FileReceiverTest {
 
     @Test
     void keepsVersionUntilFilesChange() throws Exception {
-        String first = receive(FOLDER, FILE, LINK);
-        assertThat(receive(FOLDER, FILE, LINK)).isEqualTo(first);
+        String first = receive(DIRECTORY, FILE, LINK);
+        assertThat(receive(DIRECTORY, FILE, LINK)).isEqualTo(first);
         assertThat(sent).containsExactly("d/f");
 
-        Stat closed = FOLDER.toBuilder().setMode(GoFileMode.DIRECTORY | 0700).build();
+        Stat closed = DIRECTORY.toBuilder().setMode(GoFileMode.DIRECTORY | 0700).build();
         assertThat(List.of(
                         first,
-                        receive(FOLDER, FILE, LINK.toBuilder().setLinkname("e").build()),
-                        receive(FOLDER, FILE),
+                        receive(
+                                DIRECTORY,
+                                FILE,
+                                LINK.toBuilder().setLinkname("e").build()),
+                        receive(DIRECTORY, FILE),
                         receive(closed, FILE),
                         receive(closed, FILE.toBuilder().setModified(1).build()),
                         receive(closed)))
@@ -99,14 +102,14 @@ class FileReceiverTest {
     void rejectsDirectoryReplacedBySymlink(@TempDir Path outside) {
         Stat link = stat("d", GoFileMode.LINK).setLinkname(outside.toString()).build();
 
-        assertThatThrownBy(() -> receive(FOLDER, link, FILE)).hasMessage("client sent a duplicate path: d");
+        assertThatThrownBy(() -> receive(DIRECTORY, link, FILE)).hasMessage("client sent a duplicate path: d");
         assertThat(outside).isEmptyDirectory();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "..", "../x", "/x", "d/..", "d/../x", "d//x", "l/x", "x\0"})
     void rejectsPathTraversal(String name) {
-        assertThatThrownBy(() -> receive(FOLDER, LINK, stat(name, 0644).build()))
+        assertThatThrownBy(() -> receive(DIRECTORY, LINK, stat(name, 0644).build()))
                 .hasMessageMatching("client sent (an invalid path|a path before its parent directory): .*");
         assertThat(copy).isEmptyDirectory();
     }

@@ -55,7 +55,7 @@ public final class ClusterState {
     private final ObjectTable<Config> configs;
     private final ObjectTable<RegistryImage> registryImages;
     private final ObjectTable<VolumeRecord> volumes;
-    /** The ids of the tasks of each service; the tasks themselves change more often than what they belong to. */
+    /** The task IDs of each service. It holds IDs because a task changes more often than its service or node. */
     private final HashTrie<HashTrie<String>> tasksByService;
 
     private final HashTrie<HashTrie<String>> tasksByNode;
@@ -102,12 +102,12 @@ public final class ClusterState {
         return EMPTY;
     }
 
-    /** Returns the number of transactions applied since the cluster began. */
+    /** Returns the number of transactions applied since the cluster was created. */
     public long version() {
         return version;
     }
 
-    /** Returns the cluster object, or null before the cluster is made. */
+    /** Returns the cluster object, or null before the cluster is initialized. */
     public @Nullable Cluster cluster() {
         return clusters.size() == 0 ? null : clusters.values().iterator().next();
     }
@@ -136,7 +136,7 @@ public final class ClusterState {
         return configs;
     }
 
-    /** Returns what the cluster's registry has: each tag, and each manifest by its digest. */
+    /** Returns the contents of the cluster registry: each tag, and each manifest by digest. */
     public ObjectTable<RegistryImage> registryImages() {
         return registryImages;
     }
@@ -156,7 +156,7 @@ public final class ClusterState {
         return tasks(tasksByService.get(serviceId));
     }
 
-    /** Returns the tasks that name a node, in no particular order. */
+    /** Returns the tasks with this node ID, in no particular order. */
     public Collection<Task> tasksOfNode(String nodeId) {
         return tasks(tasksByNode.get(nodeId));
     }
@@ -219,12 +219,12 @@ public final class ClusterState {
         };
     }
 
-    /** Returns what a request was answered, if it is one of the last that were. */
+    /** Returns the cached result of a recent request, or null. */
     public @Nullable CommandResult commandResult(String requestId) {
         return outcomes.get(requestId);
     }
 
-    /** Returns the remembered requests, oldest first. */
+    /** Returns the IDs of the requests with a cached result, oldest first. */
     List<String> requestIds() {
         return outcomes.requestIds();
     }
@@ -249,11 +249,10 @@ public final class ClusterState {
 
     /** Filters or redacts objects for a caller with restricted access. */
     public interface View {
-        /** Returns the object, a poorer one with the same id, or null when it is not there for the viewer. */
+        /** Returns the object, a redacted copy with the same ID, or null to hide it from the caller. */
         <T extends Message> @Nullable T filter(Kind<T> kind, T object);
     }
 
-    /** Returns what a viewer sees of this state. */
     public ClusterState filteredBy(View view) {
         return new ClusterState(
                 version,
@@ -273,7 +272,7 @@ public final class ClusterState {
                 outcomes);
     }
 
-    /** Returns this state with one object written (object given) or removed (null), and the same version. */
+    /** Returns a copy with the same version in which one object is written, or removed if {@code object} is null. */
     <T extends Message> ClusterState with(Kind<T> kind, String id, @Nullable T object) {
         ObjectTable<T> table =
                 object == null ? table(kind).without(id) : table(kind).with(object);

@@ -12,7 +12,7 @@ final class CommandResultCache {
     private static final CommandResultCache NONE = new CommandResultCache(HashTrie.empty(), HashTrie.empty(), 0, 0);
 
     private final HashTrie<CommandResult> byRequest;
-    /** The requests by the number of their turn, from the oldest to before the next. */
+    /** Request IDs by sequence number, from {@code oldest} (inclusive) to {@code next} (exclusive). */
     private final HashTrie<String> byTurn;
 
     private final long oldest;
@@ -34,7 +34,7 @@ final class CommandResultCache {
         return byRequest.get(requestId);
     }
 
-    /** Returns the remembered requests, oldest first. */
+    /** Returns the cached request IDs, oldest first. */
     List<String> requestIds() {
         List<String> requests = new ArrayList<>();
         for (long turn = oldest; turn < next; turn++) {
@@ -46,7 +46,7 @@ final class CommandResultCache {
         return requests;
     }
 
-    /** Returns these with one more; the oldest is forgotten when there would be too many. */
+    /** Returns a copy with the result added, evicting the oldest one if the cache is full. */
     CommandResultCache with(String requestId, CommandResult result) {
         HashTrie<CommandResult> results = byRequest.with(requestId, result);
         if (results.size() == byRequest.size()) {

@@ -22,46 +22,48 @@ public interface Consensus extends AutoCloseable {
     void onLeadership(LeadershipListener listener);
 
     /**
-     * Appends an entry. The bytes of entries that are proposed and not yet applied are bounded (32 MiB): a proposal
-     * beyond that fails with {@link NotLeaderException}, and since later ones must not be applied without it, this
-     * manager hands leadership over. Callers keep well below by waiting for former entries.
+     * Appends an entry. Proposed but unapplied entries are limited to 32 MiB. A proposal beyond the limit fails with
+     * {@link NotLeaderException}, and the leader steps down because later entries must not be applied without it.
+     * Callers stay well below the limit by waiting for earlier entries.
      *
-     * @param term the term in which the caller believes to lead; another term fails with {@link NotLeaderException}
-     * @return completed with the index of the entry once it is committed and applied here; fails with
-     *     {@link NotLeaderException} when it was surely not appended, and with {@link OutcomeUnknownException} when
+     * @param term the term in which the caller expects to be the leader; a mismatch fails with
+     *     {@link NotLeaderException}
+     * @return completes with the entry's index once it is committed and applied locally; fails with
+     *     {@link NotLeaderException} if it was definitely not appended, or with {@link OutcomeUnknownException} if
      *     leadership was lost before the outcome was known
      */
     CompletableFuture<Long> propose(long term, ByteString entry);
 
     /**
-     * Waits until this manager has applied everything that was committed anywhere when the call began. Works on every
-     * manager; fails with {@link NotLeaderException} when no leader confirmed within the time of an election.
+     * Completes when this manager has applied every entry that was committed before the call. Works on any manager;
+     * fails with {@link NotLeaderException} if no leader confirms the read within the time that an election takes.
      */
     CompletableFuture<Void> readBarrier();
 
     /** Returns the members as this manager knows them. */
     List<Member> members();
 
-    /** Calls the listener after each change of {@link #members()}, and once at first, on one thread. */
+    /** Calls the listener once initially and after each change of {@link #members()}, on one thread. */
     void onMembers(Runnable listener);
 
     /**
-     * Adds a manager, or gives a known one another address. A new one first receives the log, then gets a vote. Leader
-     * only, completes once the vote is committed; that never happens while the manager cannot be reached, so callers
-     * bound their wait. Asking again is harmless.
+     * Adds a manager or updates its address. A new member catches up as a learner and is then promoted to voter.
+     * Completes once the promotion is committed, which never happens while the manager is unreachable, so callers need
+     * a timeout. Leader only. Idempotent.
      */
     CompletableFuture<Void> putMember(String nodeId, String address);
 
     /**
-     * Takes a manager out. Leader only; a leader that takes itself out hands over and fails with
-     * {@link NotLeaderException}, for the next leader to be asked. Fails with {@link RejectedException} when the others
-     * that can be reached would be no majority.
+     * Removes a manager. Leader only. A leader asked to remove itself transfers leadership and fails with
+     * {@link NotLeaderException}, so that the caller retries on the next leader. Fails with {@link RejectedException}
+     * if the remaining reachable members would not form a quorum.
      */
     CompletableFuture<Void> removeMember(String nodeId);
 
     /**
-     * Hands leadership to the most advanced other voter; completes when this manager no longer leads. Fails with
-     * {@link RejectedException} when there is none, or when it did not take over in time and this manager leads on.
+     * Transfers leadership to the most up-to-date other voter; completes when this manager is no longer the leader.
+     * Fails with {@link RejectedException} if there is no such voter or the transfer times out, in which case this
+     * manager remains the leader.
      */
     CompletableFuture<Void> transferLeadership();
 

@@ -18,7 +18,7 @@ public record Event<T extends Message>(
         }
     }
 
-    /** Returns the object as it is, or as it last was. */
+    /** Returns the new object or, for a removal, its last version. */
     public T object() {
         T object = after != null ? after : before;
         if (object == null) {

@@ -28,18 +28,18 @@ final class HashTrie<V> {
     private static final int BITS = 5;
     private static final int PLACES_MASK = (1 << BITS) - 1;
 
-    /** From this shift on no bits are left: such a node is a list of entries. */
+    /** At this shift the hash is exhausted, so the node is a collision node: a plain list of entries. */
     private static final int SHIFT_OF_LISTS = 35;
 
     private static final HashTrie<Object> EMPTY = new HashTrie<>(new Node(0, 0, new Object[0]), 0);
 
     /** A trie node. */
     private static final class Node {
-        /** The places that hold an entry; not used in lists. */
+        /** Bitmap of the positions that hold an entry; unused in collision nodes. */
         final int entries;
-        /** The places that hold a node. */
+        /** Bitmap of the positions that hold a child node. */
         final int nodes;
-        /** Entries, each a key and a value, in the order of their places, then nodes in the opposite order. */
+        /** Key-value pairs in position order, followed by child nodes in reverse order. */
         final Object[] content;
 
         Node(int entries, int nodes, Object[] content) {
@@ -102,20 +102,19 @@ final class HashTrie<V> {
         return at < 0 ? null : (V) node.content[at + 1];
     }
 
-    /** Returns a map in which the key leads to the value. */
+    /** Returns a copy that maps the key to the value. */
     HashTrie<V> with(String key, V value) {
         Node changed = put(root, 0, spread(key), key, value);
-        // Only an entry more makes the content of some node longer, or another node.
         return new HashTrie<>(changed, get(key) == null ? size + 1 : size);
     }
 
-    /** Returns a map without the key, which is this one if it was not there. */
+    /** Returns a copy without the key, or this map if the key is absent. */
     HashTrie<V> without(String key) {
         Node changed = remove(root, 0, spread(key), key);
         return changed == root ? this : new HashTrie<>(changed, size - 1);
     }
 
-    /** Returns the values, in an order that follows from the keys but for those with equal hashes. */
+    /** Returns the values. Their order depends only on the keys, except among keys with equal hashes. */
     Collection<V> values() {
         return new Values();
     }
@@ -148,7 +147,7 @@ final class HashTrie<V> {
         return withNode(node, bit, at, both);
     }
 
-    /** Returns the node with one below in place of an entry. */
+    /** Returns a copy of the node in which a child node replaces an entry. */
     private static Node withNode(Node node, int bit, int indexOfEntry, Node below) {
         Object[] old = node.content;
         Object[] content = new Object[old.length - 1];
@@ -161,7 +160,7 @@ final class HashTrie<V> {
         return new Node(node.entries & ~bit, nodes, content);
     }
 
-    /** Returns the node with an entry in place of one below. */
+    /** Returns a copy of the node in which a child node is replaced by its only entry. */
     private static Node withEntry(Node node, int bit, Node single) {
         Object[] old = node.content;
         Object[] content = new Object[old.length + 1];
@@ -252,7 +251,7 @@ final class HashTrie<V> {
         return 1 << ((hash >>> shift) & PLACES_MASK);
     }
 
-    /** Lets the upper bits count in the first levels, in which strings of like endings differ little. */
+    /** Mixes the high bits into the low bits, which the first levels use and which vary little among similar keys. */
     private static int spread(String key) {
         int hash = key.hashCode() * 0x9E3779B9;
         return hash ^ (hash >>> 15);

@@ -103,7 +103,7 @@ public final class Kind<T extends Message> {
             (volume, meta) -> volume.toBuilder().setMeta(meta).build(),
             volume -> LogChange.newBuilder().setVolume(volume.toBuilder().clearMeta()));
 
-    /** All kinds, in the order in which a snapshot holds them: what is referred to comes first. */
+    /** All kinds, in snapshot order: a referenced kind precedes the kinds that refer to it. */
     public static final List<Kind<?>> ALL =
             List.of(CLUSTER, NODE, NETWORK, SECRET, CONFIG, SERVICE, TASK, REGISTRY_IMAGE, VOLUME);
 
@@ -132,7 +132,7 @@ public final class Kind<T extends Message> {
         this.change = change;
     }
 
-    /** The plain name is that of the current version. No user can give a name with an {@code @}. */
+    /** Appends the number to the name of a superseded version. User-supplied names cannot contain {@code @}. */
     private static String versionName(Annotations annotations, VersionInfo info) {
         return info.getSuperseded() ? annotations.getName() + "@" + info.getNumber() : annotations.getName();
     }
@@ -163,7 +163,7 @@ public final class Kind<T extends Message> {
         return withMeta.apply(object, newMeta);
     }
 
-    /** Returns the change that writes the object, without its meta data: appliers stamp these anew. */
+    /** Returns the log change that writes the object. It omits the metadata, which is set when it is applied. */
     LogChange.Builder change(T object) {
         return change.apply(object);
     }

@@ -18,10 +18,10 @@ public final class ObjectTable<T extends Message> {
     private final HashTrie<T> byId;
     private final HashTrie<String> idByName;
 
-    /** Asked for each object that is read, so that a viewer pays for what they read and not for what there is. */
+    /** Applied lazily, so that the cost depends on the objects read and not on the size of the table. */
     private final ClusterState.@Nullable View view;
 
-    /** All that the view shows, once somebody has asked; threads that race make equal lists. */
+    /** The filtered values, computed on first use. Racing threads compute equal lists. */
     private volatile @Nullable List<T> shown;
 
     private ObjectTable(Kind<T> kind, HashTrie<T> byId, HashTrie<String> idByName, ClusterState.@Nullable View view) {
@@ -52,7 +52,7 @@ public final class ObjectTable<T extends Message> {
         return object == null || view == null ? object : view.filter(kind, object);
     }
 
-    /** Returns the objects in no particular, but in a repeatable order. */
+    /** Returns the objects in an unspecified but deterministic order. */
     public Collection<T> values() {
         ClusterState.View viewer = view;
         if (viewer == null) {
@@ -73,13 +73,13 @@ public final class ObjectTable<T extends Message> {
         return view == null ? byId.size() : values().size();
     }
 
-    /** Returns the object of that name; names differ in more than case (SwarmKit, store indexes). */
+    /** Looks up an object by name, ignoring case as SwarmKit's store indexes do. */
     public @Nullable T byName(String name) {
         String id = idByName.get(name.toLowerCase(Locale.ROOT));
         return id == null ? null : get(id);
     }
 
-    /** Returns the objects whose id begins so, sorted by id. */
+    /** Returns the objects whose ID starts with the prefix, sorted by ID. */
     public List<T> withIdPrefix(String prefix) {
         List<T> found = new ArrayList<>();
         for (T object : values()) {

@@ -24,9 +24,9 @@ public final class RaftConsensus implements Consensus {
     }
 
     /**
-     * Begins a cluster of which this is the first manager.
+     * Creates a cluster with this manager as its first member.
      *
-     * @throws io.skep.raft.RaftStorageException UNEXPECTED when the directory holds a log
+     * @throws io.skep.raft.RaftStorageException UNEXPECTED if the directory already contains a log
      */
     public static RaftConsensus bootstrap(RaftSettings settings, RaftTransport transport, StateMachine machine)
             throws IOException {
@@ -34,9 +34,9 @@ public final class RaftConsensus implements Consensus {
     }
 
     /**
-     * Waits, with an empty log, for a leader that adds this manager; goes on with what it has if it joined before.
+     * Starts with an empty log and waits for a leader to add this manager, or opens the log of an earlier join.
      *
-     * @throws io.skep.raft.RaftStorageException when the files cannot be used
+     * @throws io.skep.raft.RaftStorageException if the files are unusable
      */
     public static RaftConsensus join(RaftSettings settings, RaftTransport transport, StateMachine machine)
             throws IOException {
@@ -44,9 +44,9 @@ public final class RaftConsensus implements Consensus {
     }
 
     /**
-     * Goes on with the log in the directory.
+     * Opens the existing log.
      *
-     * @throws io.skep.raft.RaftStorageException when the files cannot be used, UNEXPECTED when there are none
+     * @throws io.skep.raft.RaftStorageException if the files are unusable; UNEXPECTED if there are none
      */
     public static RaftConsensus open(RaftSettings settings, RaftTransport transport, StateMachine machine)
             throws IOException {
@@ -54,18 +54,18 @@ public final class RaftConsensus implements Consensus {
     }
 
     /**
-     * Goes on with the log in the directory as the only manager. What the others had and this one had not is lost; they
-     * are not listened to any more, and have to leave and join again.
+     * Opens the existing log as the only manager. Entries that only other managers had are lost. Those managers are
+     * ignored from now on, and must leave and rejoin.
      *
-     * @throws io.skep.raft.RaftStorageException when not even the beginning of the files can be used, UNEXPECTED when
-     *     there are none
+     * @throws io.skep.raft.RaftStorageException if not even a prefix of the log is usable; UNEXPECTED if there are no
+     *     files
      */
     public static RaftConsensus forceNewCluster(RaftSettings settings, RaftTransport transport, StateMachine machine)
             throws IOException {
         return new RaftConsensus(RaftNode.forceNewCluster(settings, transport, new Adapter(machine)));
     }
 
-    /** Takes a hint where a manager may be reached, until it says so itself. */
+    /** Adds a hint about a manager's address, which is used until that manager reports its own. */
     public void learnAddress(String nodeId, String address) {
         node.learnAddress(nodeId, address);
     }
@@ -80,14 +80,14 @@ public final class RaftConsensus implements Consensus {
         return node.diskFailure();
     }
 
-    /** Writes all files anew with the current key; completes when none that another key opens is left. */
+    /** Re-encrypts all files with the current key. Completes when no file uses another key. */
     public CompletableFuture<Void> rewriteWithCurrentKey() {
         return translated(node.rewriteWithCurrentKey());
     }
 
     /**
-     * Completes when this manager's part in the quorum has ended: normally by {@link #close()}, exceptionally when an
-     * entry cannot be applied or the engine failed, which requires a restart.
+     * Completes when the Raft node stops: normally after {@link #close()}, or exceptionally if an entry cannot be
+     * applied or Raft fails, which requires a restart.
      */
     public CompletableFuture<Void> stopped() {
         return node.stopped();

@@ -128,9 +128,9 @@ final class SnapshotCodec {
     }
 
     /**
-     * Adds tasks; those that were made and last changed together share their meta data, as they did before.
+     * Adds a batch of tasks. Tasks with equal metadata share one instance, as they did before the snapshot.
      *
-     * @param metas meta data that earlier tasks have
+     * @param metas the interned metadata of earlier tasks
      */
     private static ClusterState addTasks(ClusterState before, TaskBatch batch, Map<Meta, Meta> metas) {
         TaskDecoder decoder = new TaskDecoder(before, Timestamp.getDefaultInstance(), batch);

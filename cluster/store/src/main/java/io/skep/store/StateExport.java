@@ -21,7 +21,7 @@ public final class StateExport {
         return SnapshotCodec.read(in);
     }
 
-    /** Creates the Raft directory of a manager that starts with this state, as the only one. */
+    /** Creates the Raft directory of a single-manager cluster that starts from this state. */
     public static void seed(RaftSettings settings, ClusterState state) throws IOException {
         RaftSeed.write(settings, out -> SnapshotCodec.write(state, out));
     }

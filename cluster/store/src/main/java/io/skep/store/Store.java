@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * on the consensus thread, in log order, after the state is visible, and must not block.
  */
 public final class Store implements StateMachine {
-    /** Results that wait for their entry at most; a leader has far fewer proposals on their way. */
+    /** The maximum number of cached proposals. A leader has far fewer in flight. */
     private static final int DECIDED_MAX = 64;
 
     /** A proposed entry and the commit that applying it produces. */
@@ -45,12 +45,12 @@ public final class Store implements StateMachine {
     }
 
     /**
-     * Takes what the leader decided on this manager, before it proposes the entry. When just this entry is applied to
-     * just the state on which it was decided, the result is at hand: the leader need not read its own writing, and has
-     * each object in memory once. Any other way the log goes, the result is forgotten.
+     * Caches the result of a transaction that this leader is about to propose. If the same entry is then applied to the
+     * same base state, the cached result is published: the leader does not decode its own entry, and holds each object
+     * in memory only once. Otherwise the result is discarded.
      *
-     * @param entry that holds the log of the transaction, and nothing else
-     * @param transaction no more changes may be made in it
+     * @param entry the log entry, which must contain only this transaction
+     * @param transaction must not be modified afterwards
      */
     public void recordProposal(ByteString entry, Transaction transaction) {
         decided.add(new Proposal(entry, transaction.toCommit()));

@@ -24,10 +24,10 @@ final class TaskDecoder {
     private final String[] strings;
 
     /**
-     * Begins to read a batch.
+     * Creates a decoder for one batch.
      *
-     * @param state holds the services and networks that the writer had
-     * @param at the time against which times were written
+     * @param state contains the same services and networks as the encoder's state
+     * @param at the base of the relative timestamps
      */
     TaskDecoder(ClusterState state, Timestamp at, TaskBatch batch) {
         this.state = state;
@@ -39,7 +39,7 @@ final class TaskDecoder {
         }
     }
 
-    /** Returns the string of an object that the state holds anyway, if there is one. */
+    /** Returns the state's own instance of a node or service ID, to save memory; other strings are returned as is. */
     private String shared(String string) {
         Node node = state.nodes().get(string);
         if (node != null) {
@@ -49,7 +49,7 @@ final class TaskDecoder {
         return service == null ? string : service.getId();
     }
 
-    /** Returns a task without meta data. */
+    /** Decodes a task, except for its metadata. */
     Task.Builder decode(@Nullable Task before, TaskChange change) {
         Task.Builder task = before == null ? Task.newBuilder().setId(change.getId()) : before.toBuilder();
         for (int number : change.getClearedList()) {

@@ -29,10 +29,10 @@ final class TaskEncoder {
     private final Map<String, Integer> places = new HashMap<>();
 
     /**
-     * Begins a batch.
+     * Creates an encoder for one batch.
      *
-     * @param state holds the services and networks that the reader will have
-     * @param at the time against which times are written
+     * @param state contains the same services and networks as the decoder's state will
+     * @param at the base of the relative timestamps
      */
     TaskEncoder(ClusterState state, Timestamp at) {
         this.state = state;
@@ -47,12 +47,12 @@ final class TaskEncoder {
         return batch.build();
     }
 
-    /** Adds a task, without its meta data: appliers stamp these anew. */
+    /** Adds a task without its metadata, which is set when the entry is applied. */
     void add(@Nullable Task before, Task after) {
         batch.addTasks(change(before, after));
     }
 
-    /** Adds a task as it is. */
+    /** Adds a whole task, including its metadata. */
     void addWithMeta(Task task) {
         batch.addTasks(change(null, task).setMeta(task.getMeta()));
     }
@@ -157,7 +157,7 @@ final class TaskEncoder {
         }
     }
 
-    /** Notes that a field is absent now or that of the service; returns whether it must be written instead. */
+    /** Marks a changed field as cleared or inherited from the service; returns true if its value must be written. */
     private static boolean differs(
             TaskChange.Builder change,
             int field,
@@ -319,7 +319,7 @@ final class TaskEncoder {
                 .build();
     }
 
-    /** Returns the place of a string, counted from 1; 0 stands for the empty one. */
+    /** Returns the 1-based index of a string in the batch's string table, or 0 for the empty string. */
     private int stringIndex(String string) {
         if (string.isEmpty()) {
             return 0;
@@ -333,7 +333,6 @@ final class TaskEncoder {
         return batch.getStringsCount();
     }
 
-    /** Returns the time that many nanoseconds after another. */
     static Timestamp plus(Timestamp at, long nanos) {
         long sum = at.getNanos() + Math.floorMod(nanos, NANOS_PER_SECOND);
         return Timestamp.newBuilder()

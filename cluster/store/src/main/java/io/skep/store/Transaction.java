@@ -33,14 +33,14 @@ public final class Transaction {
     private final Timestamp at;
     private final long version;
     private final ClusterState base;
-    /** The meta data of an object that is made here, shared by all. */
+    /** The metadata shared by all objects created in this transaction. */
     private final Meta madeNow;
 
     private ClusterState state;
     private final List<Event<?>> events = new ArrayList<>();
     private final List<RequestOutcome> outcomes = new ArrayList<>();
     private int fullAt = Integer.MAX_VALUE;
-    /** This and the next are made when they are asked for, and forgotten when something changes again. */
+    /** Like {@code committed}, computed lazily and invalidated by each change. */
     private @Nullable NetChanges outcome;
 
     private @Nullable ClusterState committed;
@@ -87,7 +87,7 @@ public final class Transaction {
         return Collections.unmodifiableList(events);
     }
 
-    /** Lets this many more changes in until {@link #isFull()}, a bound that those who change much keep to. */
+    /** Sets how many more changes fit before {@link #isFull()}. The limit is advisory: bulk writers check it. */
     public void setChangeBudget(int changes) {
         fullAt = events.size() + changes;
     }
@@ -102,9 +102,9 @@ public final class Transaction {
     }
 
     /**
-     * Writes an object, new or known by its id. Its meta data are set here, whatever it carries.
+     * Creates or replaces an object, overwriting its metadata.
      *
-     * @return the object as it is stored
+     * @return the stored object
      */
     public <T extends Message> T put(Kind<T> kind, T object) {
         String id = kind.id(object);
@@ -114,7 +114,7 @@ public final class Transaction {
         return apply(kind, state.table(kind).get(id), object);
     }
 
-    /** Removes an object; one that is not there is no error. */
+    /** Removes an object if it exists. */
     public <T extends Message> void remove(Kind<T> kind, String id) {
         T before = state.table(kind).get(id);
         if (before == null) {
@@ -125,7 +125,7 @@ public final class Transaction {
         events.add(new Event<>(kind, before, null));
     }
 
-    /** Remembers what a request is answered, so that the same request, sent again, has no second effect. */
+    /** Records the result of a request, so that a retry has no second effect. */
     public void recordResult(String requestId, CommandResult result) {
         outcomes.add(RequestOutcome.newBuilder()
                 .setRequestId(requestId)
@@ -140,7 +140,7 @@ public final class Transaction {
         return new Savepoint(state, events.size(), outcomes.size());
     }
 
-    /** Forgets all changes made since the savepoint. */
+    /** Discards all changes made since the savepoint. */
     public void rollBack(Savepoint savepoint) {
         changed();
         state = savepoint.state;
@@ -158,10 +158,7 @@ public final class Transaction {
         return known;
     }
 
-    /**
-     * Returns this transaction as what it did in the end, each object against the base: the events that followers have
-     * when they make it again from the log.
-     */
+    /** Returns the net changes against the base state: the same events that followers get by replaying the log. */
     Commit toCommit() {
         NetChanges outcome = netChanges();
         List<Event<?>> all = new ArrayList<>(outcome.others);
@@ -217,7 +214,7 @@ public final class Transaction {
     private <T extends Message> void collect(Touched<T> touched, NetChanges into) {
         Kind<T> kind = touched.first.kind();
         T before = touched.first.before();
-        // One that was removed and made again is a new one: it is as old as this transaction.
+        // An object that was removed and recreated is new, with this transaction's time as its creation time.
         if (before != null && touched.removed) {
             into.others.add(new Event<>(kind, before, null));
             before = null;
@@ -245,7 +242,7 @@ public final class Transaction {
                         .build();
     }
 
-    /** Makes the changes of a logged transaction again. */
+    /** Applies the changes of a logged transaction. */
     void replay(LogTransaction logged) {
         for (LogChange change : logged.getChangesList()) {
             switch (change.getKindCase()) {

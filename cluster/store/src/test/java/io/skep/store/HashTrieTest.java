@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the map behaves like a {@link HashMap} and that updates leave earlier versions unchanged. */
 final class HashTrieTest {
-    /** Each version beside a model of it, looked at again when many later ones were made. */
+    /** Compares each version with a reference map after many later versions have been derived from it. */
     @Property(tries = 300, seed = "1")
     void everyVersionMatchesHashMap(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4000) int range) {
         Random random = new Random(seed);
@@ -54,7 +54,7 @@ final class HashTrieTest {
         assertThat(trie.values()).isEmpty();
     }
 
-    /** Whatever came and went before, the same keys lie in the same order, but for those with equal hashes. */
+    /** The order is independent of earlier insertions and removals, except among keys with equal hashes. */
     @Property(tries = 100, seed = "1")
     void iterationOrderDependsOnlyOnKeys(@ForAll long seed) {
         Random random = new Random(seed);
@@ -99,7 +99,7 @@ final class HashTrieTest {
         }
     }
 
-    /** Some keys have the same hash: "Aa" and "BB" do, and so does every chain of them. */
+    /** Generates some colliding keys: equally long concatenations of "Aa" and "BB" have the same hash. */
     private static String key(Random random, int range) {
         int number = random.nextInt(range);
         if (number % 3 != 0) {

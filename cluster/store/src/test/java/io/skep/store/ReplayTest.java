@@ -116,7 +116,7 @@ final class ReplayTest {
         assertThat(decoder.decode(before, batch.getTasks(1)).build()).isEqualTo(after);
     }
 
-    /** Whatever becomes of what the leader proposed, its own store holds what those of its followers hold. */
+    /** The stores match whether the leader's proposals are committed or lost. */
     @Property(tries = 200, seed = "1")
     void leaderAndFollowerStoresMatch(@ForAll long seed) {
         Random random = new Random(seed);
@@ -150,7 +150,7 @@ final class ReplayTest {
                 }
                 proposed.add(entry);
             }
-            // A leader that falls may lose the last of its entries.
+            // A deposed leader may lose its last entries.
             boolean falls = led && random.nextInt(4) == 0;
             for (ByteString entry : falls ? proposed.subList(0, random.nextInt(proposed.size())) : proposed) {
                 own.apply(++index, entry);
@@ -298,7 +298,7 @@ final class ReplayTest {
                 .build();
     }
 
-    /** Decides some transactions and lets the followers apply them. */
+    /** Builds random transactions and applies them on the followers. */
     private static ClusterState step(Random random, ClusterState base, int index, List<Store> followers) {
         Instant now = Instant.ofEpochSecond(1_000_000 + index, random.nextInt(1_000_000_000));
         LogEntry.Builder entry = LogEntry.newBuilder().setBaseVersion(base.version());
@@ -435,7 +435,7 @@ final class ReplayTest {
         return status.build();
     }
 
-    /** Some are near, some at the ends of time, and some no times at all. */
+    /** Returns a nearby, extreme or invalid timestamp. */
     private static Timestamp time(Random random) {
         long seconds = switch (random.nextInt(4)) {
             case 0 -> random.nextLong();

@@ -76,7 +76,7 @@ final class DiskWorker implements AutoCloseable {
     }
 
     private void failed(long ofEpoch, IOException e) {
-        // What was written but not synced is cut off with the rest.
+        // Unsynced writes are truncated along with the failed one.
         dirty = false;
         failedEpoch = ofEpoch;
         results.add(new RaftInput.PersistFailed(ofEpoch, reason(e)));
@@ -87,7 +87,7 @@ final class DiskWorker implements AutoCloseable {
             log.compact(compact.upTo());
             snapshots.retain(compact.snapshots());
         } catch (IOException e) {
-            // Files that stay are deleted with the next snapshot.
+            // The deletion is retried after the next snapshot.
             results.add(new RaftInput.CompactionFailed(reason(e)));
         }
     }

@@ -95,7 +95,7 @@ final class EncryptedFrameFile implements Closeable {
         this.size = size;
     }
 
-    /** Makes a file with a header and nothing else, not yet on stable storage. */
+    /** Creates a file that contains only the header, without syncing it. */
     static EncryptedFrameFile create(RaftDisk disk, String name, Purpose purpose, DataKey dataKey) throws IOException {
         byte[] id = dataKey.id().getBytes(StandardCharsets.UTF_8);
         if (id.length < 1 || id.length > 64) {
@@ -207,7 +207,7 @@ final class EncryptedFrameFile implements Closeable {
         return headerBytes;
     }
 
-    /** Returns the number of bytes in the file, written or on stable storage. */
+    /** Returns the file size, including unsynced bytes. */
     long size() {
         return size;
     }
@@ -256,7 +256,7 @@ final class EncryptedFrameFile implements Closeable {
         return count == all.capacity() ? all.array() : Arrays.copyOf(all.array(), count);
     }
 
-    /** Reads the frame at an offset, of at most that many bytes. */
+    /** Reads the frame at an offset. It must fit in {@code frameBytesMax}. */
     Frame read(long offset, int frameBytesMax) throws IOException, BadFrameException {
         ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(frameBytesMax, Math.max(0, size - offset)));
         int count = file.read(offset, bytes);
@@ -264,9 +264,9 @@ final class EncryptedFrameFile implements Closeable {
     }
 
     /**
-     * Decodes the frame that begins at a position of a buffer.
+     * Decodes the frame at a position in a buffer.
      *
-     * @param offset where that is in the file
+     * @param offset the frame's offset in the file
      */
     Frame decode(byte[] bytes, int position, int limit, long offset) throws BadFrameException {
         String problem = validateFrame(bytes, position, limit, offset);
@@ -291,7 +291,7 @@ final class EncryptedFrameFile implements Closeable {
         return new Frame(offset, offset + FRAME_HEADER_BYTES + sealedBytes + 4, type, ByteString.copyFrom(payload));
     }
 
-    /** Returns whether a whole frame begins there that was written when more than {@code offset} bytes were synced. */
+    /** Returns whether a valid frame starts at {@code position} and records a sync point beyond {@code offset}. */
     static boolean provesSynced(byte[] bytes, int position, long offset) {
         return validateFrame(bytes, position, bytes.length, position) == null
                 && ByteBuffer.wrap(bytes).getLong(position + 8) > offset;

@@ -25,7 +25,7 @@ final class EntryReceiver {
         this.writer = writer;
     }
 
-    /** Forgets what was agreed with the previous leader. */
+    /** Resets the replication state of the previous leader. */
     void leaderChanged() {
         state.matchIndex = state.commitIndex;
         acknowledgedMatch = 0;

@@ -97,7 +97,7 @@ final class FileDisk implements RaftDisk {
     @Override
     public void syncDirectory() throws IOException {
         if (!POSIX) {
-            // Windows opens no directory for this; NTFS journals names by itself.
+            // Windows cannot open a directory to sync it; NTFS journals directory changes itself.
             return;
         }
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {

@@ -25,7 +25,7 @@ final class FollowerProgress {
     long nextIndex;
     boolean probing;
     boolean diskFailed;
-    /** Round that was current when entries were last sent. */
+    /** The heartbeat round in which entries were last sent. */
     long sentRound;
 
     long ackedRound;

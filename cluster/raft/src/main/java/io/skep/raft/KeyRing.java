@@ -14,7 +14,7 @@ public interface KeyRing {
     /** Returns the key for new files. */
     DataKey current();
 
-    /** Returns the key of that id, or null when it is not known (any more). */
+    /** Returns the key with this ID, or null if it is unknown or was discarded. */
     @Nullable
     DataKey find(String id);
 

@@ -70,7 +70,7 @@ final class LogWriter {
         }
     }
 
-    /** Sends a message once what is in memory now is on stable storage. */
+    /** Sends a message once the current in-memory state is on stable storage. */
     void sendAfterWrite(String to, RaftMessage.Builder message) {
         heldForWrite.add(output.envelope(to, message));
     }

@@ -344,7 +344,7 @@ final class RaftCore {
                 + state.random.nextInt(state.timing.electionMaxMillis() - state.timing.electionMinMillis() + 1);
     }
 
-    /** Returns how long a round of votes may take; longer after each that failed, for the sake of slow disks. */
+    /** Returns the timeout of an election round. It grows after each failed round, to allow for slow disks. */
     private int roundTimeout() {
         int base = Math.min(
                 state.timing.electionMaxMillis(), (state.timing.electionMinMillis() / 4) << Math.min(attempts, 3));
@@ -631,7 +631,7 @@ final class RaftCore {
         if (recovered) {
             electionDeadline = state.isOnlyVoter() ? state.now : state.now + electionTimeout();
         }
-        // On a full disk, the small write of a retry may succeed each time, and the entries after it never.
+        // Wait for a durable entry: on a full disk, the small retry write may succeed while all appends fail.
         if (durableAtFailure >= 0 && state.durable > durableAtFailure) {
             durableAtFailure = -1;
             output.emitLog(true, "the log is writable again, resuming");

@@ -12,7 +12,7 @@ interface RaftDisk extends Closeable {
 
     List<String> list() throws IOException;
 
-    /** Makes an empty file; one of that name is emptied. */
+    /** Creates an empty file, truncating any existing one. */
     DiskFile create(String name) throws IOException;
 
     DiskFile open(String name) throws IOException;

@@ -23,9 +23,9 @@ final class RaftLog {
     private final NavigableMap<Long, RaftConfiguration> memberships = new TreeMap<>();
 
     /**
-     * Makes a log.
+     * Creates a log.
      *
-     * @param snapshotIndex the index at which the given membership was in force
+     * @param snapshotIndex the index at which the given membership was in effect
      */
     RaftLog(RaftLogStart start, List<RaftEntry> entries, long snapshotIndex, RaftConfiguration membership) {
         this.startIndex = start.getIndex();
@@ -55,7 +55,7 @@ final class RaftLog {
         return entries.isEmpty() ? startTerm : entries.getLast().getTerm();
     }
 
-    /** Returns the term of an entry, or UNKNOWN_TERM when it is not here any more or not yet. */
+    /** Returns the term of an entry, or UNKNOWN_TERM if it was compacted or does not exist yet. */
     long term(long index) {
         if (index == startIndex) {
             return startTerm;
@@ -69,7 +69,7 @@ final class RaftLog {
         return entries.get((int) (index - startIndex - 1));
     }
 
-    /** Returns entries from an index on: at least one if there is one, then as many as have these bytes in all. */
+    /** Returns entries of an inclusive range up to {@code bytesMax} in total, but always the first one. */
     List<RaftEntry> slice(long from, long to, long bytesMax) {
         List<RaftEntry> slice = new ArrayList<>();
         long total = 0;
@@ -123,7 +123,7 @@ final class RaftLog {
         memberships.put(index, membership);
     }
 
-    /** Returns the bytes of the entries after an index, up to another. */
+    /** Returns the total size of the entries from {@code after} (exclusive) to {@code upTo} (inclusive). */
     long bytes(long after, long upTo) {
         long total = 0;
         for (long index = Math.max(after, startIndex) + 1; index <= upTo; index++) {

@@ -111,7 +111,7 @@ public final class RaftNode implements AutoCloseable {
     private final List<Runnable> memberListeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
-    /** One for all callers: each copy stays in memory until the original completes, and health checks keep asking. */
+    /** Shared by all callers: each copy is retained until the original completes, and health checks call repeatedly. */
     private final CompletableFuture<Void> stoppedCopy = stopped.copy();
 
     private final List<Thread> threads = new ArrayList<>();
@@ -144,7 +144,7 @@ public final class RaftNode implements AutoCloseable {
                 now());
     }
 
-    /** Begins a log of which this is the only member; see {@link RaftStorage#bootstrap}. */
+    /** Creates a log with this manager as its only member; see {@link RaftStorage#bootstrap}. */
     public static RaftNode bootstrap(RaftSettings settings, RaftTransport transport, ReplicatedStateMachine state)
             throws IOException {
         return start(settings, transport, state, RaftStorage::bootstrap);
@@ -237,7 +237,7 @@ public final class RaftNode implements AutoCloseable {
         return members;
     }
 
-    /** Calls the listener after each change of {@link #members()}, and once at first. */
+    /** Calls the listener once initially and after each change of {@link #members()}. */
     public void onMembers(Runnable listener) {
         stateWork.add(() -> {
             memberListeners.add(listener);
@@ -258,9 +258,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Appends an entry; completes with its index once it is applied here. Fails with a {@link RaftException}.
+     * Appends an entry; completes with its index once it is applied locally. Fails with a {@link RaftException}.
      *
-     * @param term the term in which the caller believes to lead
+     * @param term the term in which the caller expects to be the leader
      */
     public CompletableFuture<Long> propose(long term, ByteString entry) {
         synchronized (proposing) {
@@ -281,7 +281,7 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    /** Completes when everything that was committed anywhere before the call is applied here. */
+    /** Completes when every entry that was committed before the call has been applied locally. */
     public CompletableFuture<Void> readBarrier() {
         return request(0, RaftInput.Read::new).thenApply(index -> null);
     }
@@ -327,7 +327,7 @@ public final class RaftNode implements AutoCloseable {
         }
         stop();
         join(threads);
-        // After the state thread, which starts them. The caller may delete or reopen the directory next.
+        // Joined after the state thread, which starts them. The caller may delete or reopen the directory next.
         join(snapshotWriters);
     }
 
@@ -410,7 +410,7 @@ public final class RaftNode implements AutoCloseable {
         stop();
     }
 
-    /** Lets all threads end after what they are doing; the disk thread first writes what it was given. */
+    /** Signals all threads to exit after their current work. The disk thread finishes its queued writes first. */
     void stop() {
         stopping = true;
         // Any input wakes the events thread.
@@ -470,7 +470,7 @@ public final class RaftNode implements AutoCloseable {
                 }
                 case StateMachineEffect work -> stateWork.add(() -> perform(work));
                 case DiskEffect work -> {
-                    // Handed over above, so that the disk works while messages are sent.
+                    // Already queued above, so that disk writes overlap with sending messages.
                 }
             }
         }
@@ -526,7 +526,7 @@ public final class RaftNode implements AutoCloseable {
             stopped.completeExceptionally(e);
             throw e;
         } finally {
-            // Makes request() settle what comes from now on.
+            // From now on, request() fails new requests itself.
             stopping = true;
             publishLeadership(new Leadership(leadership.term(), null, false));
             transport.stop();

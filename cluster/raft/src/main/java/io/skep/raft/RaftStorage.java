@@ -46,7 +46,7 @@ final class RaftStorage {
                         disk.describe("") + " already contains the Raft log of a cluster: restart with it, or leave"
                                 + " that swarm first");
             }
-            // An attempt that ended before its first entry was written.
+            // An earlier bootstrap was interrupted before it wrote its first entry.
             return becomeOnlyVoter(opened, settings);
         }
         create(disk, settings).close();

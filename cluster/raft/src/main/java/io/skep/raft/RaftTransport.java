@@ -10,17 +10,17 @@ import io.skep.wire.RaftMessage;
  */
 public interface RaftTransport {
     /**
-     * Begins to deliver what arrives, until {@link #stop()}. Called once, before the first {@link #send}.
+     * Delivers incoming messages until {@link #stop()}. Called once, before the first {@link #send}.
      *
-     * @param receiver safe for use by any thread; never blocks
+     * @param receiver thread-safe and non-blocking
      */
     void start(Receiver receiver);
 
     /**
-     * Sends a message or drops it; never blocks, never throws.
+     * Sends a message or drops it; never blocks or throws.
      *
-     * @param nodeId the node id that the peer must prove
-     * @param address host:port where the peer was last known; another than before replaces a connection to the old one
+     * @param nodeId the node ID that the peer's certificate must contain
+     * @param address the peer's last known host:port; a new address replaces the connection to the old one
      */
     void send(String nodeId, String address, RaftMessage message);
 

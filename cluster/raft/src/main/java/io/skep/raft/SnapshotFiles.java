@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * written concurrently.
  */
 final class SnapshotFiles {
-    /** Plain bytes of each chunk but the last; also what one message carries to a member that is behind. */
+    /** The plaintext size of every chunk except the last. A lagging follower receives one chunk per message. */
     static final int CHUNK_BYTES = 256 << 10;
 
     private static final String PREFIX = "snapshot-";
@@ -44,7 +44,7 @@ final class SnapshotFiles {
         this.keys = keys;
     }
 
-    /** Deletes what was not finished. Called once, before anything is written. */
+    /** Deletes incomplete snapshots. Called once, before anything is written. */
     void deleteTemporaryFiles() throws IOException {
         for (String name : disk.list()) {
             if (name.startsWith(PREFIX) && name.endsWith(TEMPORARY)) {
@@ -58,7 +58,7 @@ final class SnapshotFiles {
         return disk.list().stream().mapToLong(SnapshotFiles::index).max().orElse(0);
     }
 
-    /** Reads the meta data of a snapshot and checks that all of it is there. */
+    /** Verifies that a snapshot is complete, and returns its metadata. */
     RaftSnapshotMeta check(long index) throws IOException {
         try (Reader reader = read(index)) {
             reader.skipAll();
@@ -83,7 +83,7 @@ final class SnapshotFiles {
         return new Reader(index);
     }
 
-    /** Deletes all snapshots but those with the given indexes, and newer ones, which may have come meanwhile. */
+    /** Deletes old snapshots. Keeps the given ones and any newer ones, which may have been written meanwhile. */
     void retain(Set<Long> indexes) throws IOException {
         long newest = indexes.stream().mapToLong(Long::longValue).max().orElse(0);
         for (String name : disk.list()) {
@@ -217,11 +217,11 @@ final class SnapshotFiles {
             return meta;
         }
 
-        /** Returns the chunk of a number; the snapshot must have it. */
+        /** Returns the chunk with this number, which must exist. */
         Chunk chunk(int number) throws IOException {
             Frame frame =
                     frame(firstChunk + (long) number * (CHUNK_BYTES + EncryptedFrameFile.FRAME_OVERHEAD_BYTES), CHUNK);
-            // Another chunk would be followed by the end, and so leave room for two frames.
+            // Any chunk but the last is followed by at least two frames: another chunk and the end record.
             return new Chunk(frame.payload(), file.size() - frame.end() < 2 * EncryptedFrameFile.FRAME_OVERHEAD_BYTES);
         }
 

@@ -30,7 +30,7 @@ final class WriteAheadLog implements AutoCloseable {
     private static final String TEMPORARY = ".tmp";
     private static final int RECORD = 1;
 
-    /** Entries are split into records of about this size, so that damage and memory stay small. */
+    /** Entries are grouped into records of about this size, to limit memory use and the impact of corruption. */
     private static final int RECORD_BYTES = 1 << 20;
 
     /**
@@ -96,7 +96,7 @@ final class WriteAheadLog implements AutoCloseable {
         return disk.list().stream().anyMatch(name -> number(name) > 0);
     }
 
-    /** Makes the first segment of a log. */
+    /** Creates a log with its first segment. */
     static WriteAheadLog create(RaftDisk disk, KeyRing keys, long segmentBytes, RaftHardState hardState)
             throws IOException {
         RaftLogStart nowhere = RaftLogStart.getDefaultInstance();
@@ -215,7 +215,7 @@ final class WriteAheadLog implements AutoCloseable {
         }
     }
 
-    /** Puts all that was written on stable storage. */
+    /** Makes all written records durable. */
     void sync() throws IOException {
         EncryptedFrameFile file = requireCurrent();
         if (file.size() == syncedBytes) {
@@ -232,7 +232,7 @@ final class WriteAheadLog implements AutoCloseable {
         syncedEnd = end;
     }
 
-    /** Deletes segments that hold nothing beyond an index, the oldest first. */
+    /** Deletes the segments that have no entry after an index, oldest first. */
     void compact(long upTo) throws IOException {
         while (segments.size() > 1 && segments.getFirst().lastIndex <= upTo) {
             disk.delete(segments.getFirst().name());
@@ -278,7 +278,7 @@ final class WriteAheadLog implements AutoCloseable {
         }
     }
 
-    /** Cuts off what a failed write may have left. */
+    /** Removes the partial data and files of a failed write. */
     private void repair() throws IOException {
         EncryptedFrameFile file = requireCurrent();
         file.truncate(syncedBytes);
@@ -327,7 +327,7 @@ final class WriteAheadLog implements AutoCloseable {
             segments.remove(segment);
             end = endBefore;
             file.close();
-            // Left under its name it would be read at the next start, after what is written from now on.
+            // Unless it is deleted, the next start would replay this segment after newer records.
             pendingDeletes.add(temporary);
             pendingDeletes.add(segment.name());
             torn = true;

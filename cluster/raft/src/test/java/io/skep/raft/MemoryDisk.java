@@ -36,17 +36,17 @@ final class MemoryDisk implements RaftDisk {
         this.random = random;
     }
 
-    /** Lets writes fail, or succeed again. */
+    /** Sets whether writes fail because the disk is full. */
     void full(boolean on) {
         full = on;
     }
 
-    /** Takes the power away in the middle of that many operations from now. */
+    /** Schedules a power loss in the middle of an operation, after this many operations. */
     void losePowerAfter(int operations) {
         operationsToPowerLoss = operations;
     }
 
-    /** Forgets what was not synced, or any part of it. */
+    /** Discards a random part of the unsynced data. */
     void powerLost() {
         operationsToPowerLoss = -1;
         int kept = unsyncedNames.isEmpty() ? 0 : random.nextInt(unsyncedNames.size() + 1);

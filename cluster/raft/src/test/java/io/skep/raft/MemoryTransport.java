@@ -44,7 +44,7 @@ final class MemoryTransport implements RaftTransport {
         this.address = address;
     }
 
-    /** Loses everything from and to this manager, without anyone being told. */
+    /** Silently drops all messages from and to this manager. */
     void cut(boolean on) {
         cut = on;
     }

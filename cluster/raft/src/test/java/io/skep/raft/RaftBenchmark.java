@@ -103,7 +103,7 @@ final class RaftBenchmark {
             RaftNode old = leader();
             String id = old.selfId();
             MemoryTransport transport = Objects.requireNonNull(transports.get(id));
-            // At any point between two heartbeats.
+            // Vary the time of the failure within the heartbeat interval.
             pause(300 + i * 37L % 250);
             nodes.remove(id);
             long begin = System.nanoTime();

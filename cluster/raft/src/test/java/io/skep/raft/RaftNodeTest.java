@@ -31,10 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests Raft nodes with real threads and files in one process. */
 @Timeout(60)
 final class RaftNodeTest {
-    /**
-     * Long enough for a machine that has much else to do; shorter than the limit of a test, so that it says what it
-     * waits for.
-     */
+    /** Long enough for a busy machine, but below the test timeout, so that a failure shows the awaited condition. */
     private static final int PATIENCE_SECONDS = 40;
 
     private static final RaftLimits SMALL = new RaftLimits(50, 64 << 10, 10, 16 << 10, 1 << 20, 32 << 10);
@@ -189,7 +186,7 @@ final class RaftNodeTest {
         RaftNode closing = node(old);
         nodes.remove(old);
         closing.close();
-        // Handed over: an election after a timeout would have ended in the same term, but not at once.
+        // Leadership was transferred. An election after a timeout would reach the same term, but later.
         await(() -> nodes.values().stream().anyMatch(node -> node.leadership().ready()));
         assertThat(node(leader()).leadership().term()).isEqualTo(term + 1);
         propose("next");
@@ -297,7 +294,7 @@ final class RaftNodeTest {
         propose("alone");
         assertThat(state("b").entries()).containsExactly(bytes("kept"), bytes("alone"));
         assertThat(node("b").members()).hasSize(1);
-        // What is left of the old cluster has no say.
+        // The members of the old cluster are ignored.
         start("a", "a:1", RaftNode::open);
         start("c", "c:1", RaftNode::open);
         propose("still alone", "b");
@@ -424,7 +421,7 @@ final class RaftNodeTest {
         return new RaftSettings(id, address, directory.resolve(id), keys(id), RaftTiming.DEFAULT, SMALL);
     }
 
-    /** Ends a manager without letting it hand over, and lets its peers notice. */
+    /** Stops a manager without a leadership transfer. Its peers see the connections break. */
     private void kill(String id) {
         net.kill(transport(id));
         RaftNode node = node(id);
@@ -447,7 +444,7 @@ final class RaftNodeTest {
         propose(text, null);
     }
 
-    /** Proposes until it is accepted once. */
+    /** Retries a proposal until it is accepted. */
     private void propose(String text, @Nullable String on) throws Exception {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
         while (true) {

@@ -44,7 +44,7 @@ final class RaftSafety {
         }
     }
 
-    /** A manager on one disk. One that lost its disk has forgotten its promises and is another voter. */
+    /** One incarnation of a manager. After a disk loss it has no record of its votes, and counts as a new voter. */
     private record Voter(String id, long incarnation) {}
 
     private record InTerm(long term, Voter voter) {}
@@ -157,7 +157,7 @@ final class RaftSafety {
                 () -> id + " started with an uncommitted commit index");
     }
 
-    /** Checks the promise in a message at the moment it leaves. */
+    /** Checks the vote or acknowledgement in a message when it is sent. */
     void sent(String id, RaftMessage message, StableLog stable) {
         InTerm sender = new InTerm(message.getTerm(), new Voter(id, message.getIncarnation()));
         if (message.hasVote() && !message.getVote().getPreliminary()) {

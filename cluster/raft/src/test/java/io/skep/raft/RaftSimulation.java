@@ -78,7 +78,7 @@ final class RaftSimulation {
         this.trace = trace;
     }
 
-    /** Runs it to the end; fails with the seed in the message. */
+    /** Runs the whole simulation. A failure message includes the seed. */
     String run() {
         try {
             simulate();
@@ -110,8 +110,8 @@ final class RaftSimulation {
     }
 
     /**
-     * One of two managers is taken out, and the leader loses its power before it has written that. It must come to lead
-     * again, with or without the other.
+     * Removes one of two managers, and cuts the leader's power before it has persisted the removal. It must become the
+     * leader again, with or without the other manager.
      */
     void loseRemoval() throws IOException {
         faults = false;
@@ -194,7 +194,7 @@ final class RaftSimulation {
         }
     }
 
-    // Users
+    // Client load
 
     private void generateLoad() {
         for (Machine machine : machines.values()) {
@@ -233,16 +233,16 @@ final class RaftSimulation {
         }
     }
 
-    // Trouble
+    // Faults
 
-    /** Returns any machine, but one that believes to lead more often than the others. */
+    /** Picks a random machine, with a bias toward those in the leader role. */
     private Machine target() {
         List<Machine> leading =
                 machines.values().stream().filter(Machine::leads).toList();
         return leading.isEmpty() || random.nextBoolean() ? anyMachine() : leading.get(random.nextInt(leading.size()));
     }
 
-    /** The cluster forms undisturbed. */
+    /** No faults are injected while the cluster forms. */
     private boolean isFaulty() {
         return faults && now >= FIRST_FAULT_MILLIS;
     }
@@ -443,7 +443,7 @@ final class RaftSimulation {
             return running != null && running.role() == RaftState.Role.LEADER;
         }
 
-        /** Reading the files is slow, so a plain append that left nothing unsynced is mostly taken at its word. */
+        /** Rereading the files is slow, so it is usually skipped after a plain append that was fully synced. */
         private void updateStable(List<DiskEffect> work, List<RaftInput> results) {
             List<RaftEffect.Persist> writes = work.stream()
                     .filter(RaftEffect.Persist.class::isInstance)
@@ -525,7 +525,7 @@ final class RaftSimulation {
             }
         }
 
-        /** Ends it without warning; the power is lost, or only the process. */
+        /** Crashes the manager, by a power loss or by killing only the process. */
         private void crash(boolean power) {
             trace("crash " + id);
             life++;
@@ -658,7 +658,7 @@ final class RaftSimulation {
             }
         }
 
-        /** Does something a while later, unless this life is over. */
+        /** Runs an action after a delay, unless the manager has crashed meanwhile. */
         private void later(long millis, Consumer<Machine> what) {
             int current = life;
             after(millis, () -> {
@@ -787,7 +787,7 @@ final class RaftSimulation {
         RaftStorage.Opened open(RaftDisk disk, RaftSettings settings) throws IOException;
     }
 
-    /** Runs seeds from the first on; {@code trace} prints what happens. */
+    /** Runs consecutive seeds; {@code trace} prints every event. */
     public static void main(String[] arguments) {
         long first = Long.parseLong(arguments[0]);
         int count = Integer.parseInt(arguments[1]);

@@ -58,7 +58,7 @@ final class StorageTest {
                 boolean complete = length == bytes.length;
                 assertThat(opened.loaded().entries()).hasSize(complete ? 3 : 2);
                 assertThat(opened.loaded().notes()).hasSize(complete || length == whole ? 0 : 1);
-                // It goes on behind what was kept.
+                // Appending continues after the recovered entries.
                 long next = opened.loaded().end().getIndex() + 1;
                 opened.files().write(null, List.of(entry(next, 3)));
                 opened.files().close();
@@ -78,7 +78,7 @@ final class StorageTest {
         assertThat(names).hasSizeGreaterThanOrEqualTo(3);
         for (String name : names) {
             byte[] bytes = disk.bytes(name);
-            // The record that close() writes is at the end; whatever is lost before it had been promised.
+            // The record from close() at the end proves that all earlier bytes were synced.
             for (int place = 0; place < bytes.length - 60; place += 7) {
                 byte[] damaged = bytes.clone();
                 damaged[place] ^= 0x10;
@@ -86,7 +86,7 @@ final class StorageTest {
                 assertThatThrownBy(() -> WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false))
                         .as("%s at %d", name, place)
                         .isInstanceOfSatisfying(RaftStorageException.class, e -> {
-                            // A bit of the key's id names a key that is not there.
+                            // A flipped bit in the key ID names an unknown key.
                             assertThat(e.reason()).isIn(Reason.DAMAGED, Reason.UNEXPECTED);
                             assertThat(e).hasMessageContaining(name);
                         });
@@ -206,7 +206,7 @@ final class StorageTest {
                 }
                 log.reset(RaftLogStart.newBuilder().setIndex(100).setTerm(3).build());
             } catch (MemoryDisk.PowerLoss e) {
-                // As asked.
+                // The injected power loss.
             }
             disk.powerLost();
             WriteAheadLog.Loaded loaded =
@@ -234,7 +234,7 @@ final class StorageTest {
                 try {
                     snapshots.write(meta(9), out -> out.write(content, 0, length));
                 } catch (MemoryDisk.PowerLoss e) {
-                    // As asked.
+                    // The injected power loss.
                 }
                 disk.powerLost();
                 snapshots.deleteTemporaryFiles();
@@ -273,7 +273,7 @@ final class StorageTest {
         assertThatThrownBy(() -> snapshots.check(9)).isInstanceOf(RaftStorageException.class);
     }
 
-    /** Whatever becomes of the bytes: the entries that were written are read, or the first of them, or none. */
+    /** After any corruption, reading yields all written entries, a prefix of them, or none. */
     @Property(tries = 100, seed = "1")
     void corruptFilesAreReadCorrectlyOrRejected(@ForAll("damages") List<Corruption> damages) throws Exception {
         TestKeys own = new TestKeys();

@@ -34,10 +34,10 @@ public interface ClusterAccess {
     ClusterState localState();
 
     /**
-     * Runs a command on the leader, once, across leader changes. When it returns, {@link #localState()} holds the
-     * effect.
+     * Runs a command on the leader exactly once, even across leader changes. On return, {@link #localState()} contains
+     * its effect.
      *
-     * @throws CommandException why it was refused, or UNAVAILABLE when there was no leader in time
+     * @throws CommandException if the command is rejected; UNAVAILABLE if no leader responds in time
      */
     CommandResult execute(Command command);
 

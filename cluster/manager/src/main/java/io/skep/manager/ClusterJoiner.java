@@ -72,7 +72,7 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
         }
     }
 
-    /** Records the managers that this node's agent was last told of; they may be newer than those in the Raft log. */
+    /** Records the managers known to this node's agent, which may be more recent than those in the Raft log. */
     void setReportedManagers(List<String> addresses) {
         reported = List.copyOf(addresses);
     }
@@ -241,7 +241,7 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
         }
     }
 
-    /** Called by the consensus. */
+    /** Retries a pending attempt immediately. */
     @Override
     public void leadershipChanged(Leadership leadership) {
         synchronized (this) {

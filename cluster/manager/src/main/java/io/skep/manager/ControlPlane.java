@@ -164,7 +164,7 @@ public final class ControlPlane implements AutoCloseable {
         sessionReports.reportLost(nodeId, exited);
     }
 
-    /** Returns the hosts that were rejected lately as copies of a node. */
+    /** Returns the hosts that were recently rejected for duplicating a node's identity. */
     List<NodeCondition> duplicateNodes() {
         return duplicates.conditions();
     }
@@ -227,8 +227,8 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /**
-     * Returns a state that holds every write acknowledged, by any manager, before the call. Fails with
-     * {@link CommandException} UNAVAILABLE when no majority answers in time.
+     * Returns a state that contains every write acknowledged by any manager before the call. Fails with
+     * {@link CommandException} UNAVAILABLE if no quorum responds in time.
      */
     public CompletableFuture<ClusterState> read() {
         return router.read();
@@ -240,16 +240,16 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /**
-     * Runs a command on the leader, once, across leader changes.
+     * Runs a command on the leader exactly once, even across leader changes.
      *
-     * @return completed when {@link #localState()} holds the effect; fails with {@link CommandException}: why it was
-     *     refused, or UNAVAILABLE when there was no leader in time
+     * @return completes when {@link #localState()} contains its effect; fails with {@link CommandException} if the
+     *     command is rejected, with UNAVAILABLE if no leader responds in time
      */
     public CompletableFuture<CommittedResult> execute(Command command) {
         return router.execute(command);
     }
 
-    /** Tells the leader that the node of this manager is gone, so that its tasks run elsewhere at once. */
+    /** Reports this manager's own node as down, so that its tasks are rescheduled immediately. */
     CompletableFuture<CommittedResult> reportOwnNodeDown() {
         String self = ports.consensus().selfId();
         dispatcher.closeSessionOf(self);
@@ -260,7 +260,7 @@ public final class ControlPlane implements AutoCloseable {
                 .build());
     }
 
-    /** Streams log lines as {@link ClusterAccess#subscribeLogs} says. */
+    /** Implements {@link ClusterAccess#subscribeLogs}. */
     CompletableFuture<AutoCloseable> subscribeLogs(
             LogSelector selector,
             LogSubscriptionOptions options,

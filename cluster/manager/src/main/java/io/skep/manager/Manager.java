@@ -196,10 +196,10 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     }
 
     /**
-     * Starts a manager. It serves when this returns; {@link #awaitReady} tells when it has a leader and the state.
+     * Starts a manager, which is serving on return. {@link #awaitReady} waits for a leader and the cluster state.
      *
-     * @throws io.skep.raft.RaftStorageException when the log cannot be used
-     * @throws IOException when the port is taken or the log cannot be read
+     * @throws io.skep.raft.RaftStorageException if the log is unusable
+     * @throws IOException if the port is in use or the log cannot be read
      */
     public static Manager start(ManagerSettings settings) throws IOException {
         NodeIdentity self;
@@ -290,12 +290,12 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return timings;
     }
 
-    /** Returns the port that it serves on. */
+    /** Returns the listening port. */
     public int port() {
         return server.getPort();
     }
 
-    /** Returns who leads, as far as this manager knows. */
+    /** Returns the current leader, as far as this manager knows. */
     public Leadership leadership() {
         return consensus.leadership();
     }
@@ -318,7 +318,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Returns the hosts that this manager has rejected lately as copies of a node. */
+    /** Returns the hosts that this manager recently rejected for duplicating a node's identity. */
     public List<NodeCondition> duplicateNodes() {
         return plane.duplicateNodes();
     }
@@ -368,7 +368,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     @Override
     public CommandResult execute(Command command) {
-        // The leader checks too, unless it is of a release without feature levels.
+        // The leader checks too, unless its release predates feature levels.
         try {
             requireSupported(localState(), command);
         } catch (CommandException _) {
@@ -386,7 +386,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return result;
     }
 
-    /** Waits for a request, and repeats it without this manager's log as soon as that cannot be written. */
+    /** Waits for the local request, and falls back to the remote one as soon as the local Raft log is unwritable. */
     private <T> CompletableFuture<T> orRemotely(CompletableFuture<T> local, Supplier<CompletableFuture<T>> remote) {
         try {
             while (!local.isDone()) {
@@ -418,8 +418,8 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     }
 
     /**
-     * Returns why the log cannot be written, if so. To be called every few seconds, which keeps {@link #localState} up
-     * to date meanwhile.
+     * Returns the error if the Raft log is unwritable. Must be called every few seconds, to keep {@link #localState} up
+     * to date during such a failure.
      */
     public Optional<String> checkLog() {
         if (cannotFollowLeader()) {
@@ -428,7 +428,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         return consensus.diskFailure();
     }
 
-    /** The only manager need not wait for another leader, only for a few retries of its own disk. */
+    /** A single manager has no other leader to wait for, so it waits only for a few disk retries. */
     private void failFastOnDiskFailure(CompletableFuture<CommittedResult> answer) {
         try {
             answer.get(DISK_FAILURE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
@@ -451,7 +451,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         }
     }
 
-    /** Names the cause of a missing leader where this manager knows a likelier one than managers that are offline. */
+    /** Returns the "no leader" error, with a more likely cause than offline managers if one is known. */
     private CommandException noLeader() {
         return consensus
                 .diskFailure()

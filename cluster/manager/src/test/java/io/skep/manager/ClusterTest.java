@@ -66,7 +66,7 @@ class ClusterTest {
         for (int i = 0; i < 9; i++) {
             Manager writer = managers.get(i % 3);
             writer.execute(config("c" + i));
-            // Whoever wrote sees it at once, all others as soon as they ask for certain.
+            // The writer sees the change immediately, and other managers see it in a linearizable read.
             assertThat(writer.localState().configs().byName("c" + i)).isNotNull();
             assertThat(managers.get((i + 1) % 3).read().configs().byName("c" + i))
                     .isNotNull();
@@ -205,7 +205,7 @@ class ClusterTest {
                 before.nodeId(), before.identity(), "127.0.0.1:" + TestCluster.freePort(), before.directory());
         Manager back = cluster.start(after, new Start.Restart());
         Manager leader = leader();
-        // Telling the new address is a write of the log; what follows it in the log comes after it everywhere.
+        // The address change is a log entry, so every manager applies it before later writes.
         while (!addresses(leader).contains(after.address())) {
             leader.execute(config("tick" + TestCluster.IDS.nextId()));
         }

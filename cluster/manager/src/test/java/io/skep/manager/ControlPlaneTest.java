@@ -117,7 +117,7 @@ class ControlPlaneTest {
         join("another", "another");
         join("worker", "another");
         log.addPeer("another", false);
-        // It hangs, as far as its kernel tells.
+        // The process hangs, but its kernel still responds.
         time.advance(Duration.ofSeconds(2));
         answer = PeerProbe.Result.NONE;
         time.advance(Duration.ofSeconds(3));
@@ -160,7 +160,7 @@ class ControlPlaneTest {
         assertThat(plane.execute(config("b"))).isCompletedExceptionally();
     }
 
-    /** Lets a node join, and open its session with a manager. */
+    /** Joins a node and opens its session on a manager. */
     private void join(String nodeId, String managerId) {
         execute(command()
                 .setRequestCertificate(RequestCertificate.newBuilder()

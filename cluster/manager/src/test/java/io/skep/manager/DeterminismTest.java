@@ -32,7 +32,7 @@ class DeterminismTest {
             "(Manager|NodeCaller|BlobRelay|NettyPeerChannels|GrpcRaftTransport|VirtualThreadScheduler|RandomIds"
                     + "|CertificateSigner|CallerIdentityFilter|TcpLivenessMonitor|ManagerTls|RaftConsensus)(\\$.*)?\\.class");
 
-    /** Class and method, as in {@code java/lang/System.nanoTime(…)}; what follows the bracket is the descriptor. */
+    /** Patterns of class, method and descriptor, as in {@code java/lang/System.nanoTime()J}. */
     private static final List<Pattern> FORBIDDEN = Stream.of(
                     "java/lang/System\\.(nanoTime|currentTimeMillis|identityHashCode)\\(.*",
                     "java/time/(Instant|Local\\w+|ZonedDateTime|OffsetDateTime)\\.now\\(.*",
@@ -46,7 +46,7 @@ class DeterminismTest {
                     "java/util/concurrent/\\w*Queue\\.(put|take|poll)\\(.+\\).*",
                     "java/util/concurrent/(Executors|ForkJoinPool|Thread\\w*|Timer)\\..*",
                     "java/util/concurrent/\\w+\\.(awaitTermination|invokeAll|invokeAny)\\(.*",
-                    // Without an executor of its own, these run on threads that belong to nobody.
+                    // Without an explicit executor, these run on the JDK's shared threads.
                     "java/util/concurrent/CompletableFuture\\.(orTimeout|completeOnTimeout|delayedExecutor)\\(.*",
                     "java/util/concurrent/CompletableFuture\\.\\w+Async\\((?!.*Ljava/util/concurrent/Executor;\\)).*",
                     "java/util/\\w+\\.parallelStream\\(.*",

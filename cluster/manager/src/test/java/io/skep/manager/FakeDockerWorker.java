@@ -98,7 +98,7 @@ public final class FakeDockerWorker implements AutoCloseable {
             return item.message();
         }
 
-        /** Returns the first message that is as wanted. */
+        /** Returns the first message that matches. */
         public T until(Predicate<T> wanted) throws InterruptedException {
             T message = next();
             while (!wanted.test(message)) {
@@ -160,13 +160,13 @@ public final class FakeDockerWorker implements AutoCloseable {
         this.trust = trust;
     }
 
-    /** From now on the calls say that they come from a Skep node. */
+    /** Identifies the worker as a Skep node in later calls. */
     public FakeDockerWorker asSkep() {
         metadata.put(SkepNodeMetadata.VERSION, "test");
         return this;
     }
 
-    /** From now on the worker tells that it is such a machine. */
+    /** Sets the platform that the worker reports. */
     FakeDockerWorker on(Platform told) {
         platform = told;
         return this;
@@ -205,7 +205,7 @@ public final class FakeDockerWorker implements AutoCloseable {
                 .getCertificate();
     }
 
-    /** Asks for a first certificate and waits for it. */
+    /** Requests the first certificate and waits until it is issued. */
     public void join(String token) throws Exception {
         CertificateRequest request = CertificateRequest.generate();
         NodeCAGrpc.NodeCABlockingStub authority = anonymous();
@@ -217,7 +217,7 @@ public final class FakeDockerWorker implements AutoCloseable {
         accept(authority, request);
     }
 
-    /** Renews the certificate over the connection that the old one proves. */
+    /** Renews the certificate, authenticating with the old one. */
     public void renew() throws Exception {
         CertificateRequest request = CertificateRequest.generate();
         NodeCAGrpc.NodeCABlockingStub authority = NodeCAGrpc.newBlockingStub(channel())
@@ -288,7 +288,7 @@ public final class FakeDockerWorker implements AutoCloseable {
                         .build());
     }
 
-    /** Says from the next session on that it is a name server, as a node of Skep may. */
+    /** Announces a LAN DNS server from the next session on, as a Skep node can. */
     public void enableLanDns() {
         answersNames = true;
     }
@@ -310,7 +310,7 @@ public final class FakeDockerWorker implements AutoCloseable {
         engineLabels = Map.of(NodeCapabilities.LABEL, "test");
     }
 
-    /** Returns the connection that shows the certificate. */
+    /** Returns the channel that presents the node certificate. */
     public ManagedChannel channel() {
         ManagedChannel known = trusted;
         if (known == null) {

@@ -77,12 +77,12 @@ public final class LocalConsensus implements Consensus {
         }
     }
 
-    /** Keeps what is proposed from now on. */
+    /** Holds later proposals instead of committing them. */
     public synchronized void hold() {
         holding = true;
     }
 
-    /** Waits until so many entries are kept; false when that takes too long. */
+    /** Waits until this many entries are held; returns false on timeout. */
     public synchronized boolean awaitHeld(int count) throws InterruptedException {
         long deadline = System.nanoTime() + 10_000_000_000L;
         while (held.size() < count) {
@@ -95,13 +95,13 @@ public final class LocalConsensus implements Consensus {
         return true;
     }
 
-    /** Commits what was kept, and what comes. */
+    /** Commits the held entries and stops holding. */
     public synchronized void release() {
         holding = false;
         apply();
     }
 
-    /** Another leader takes over; what was kept is lost, or committed without its proposers hearing of it. */
+    /** Revokes leadership. Held entries are lost, or committed without confirmation to their proposers. */
     public void depose(boolean commitKept) {
         Leadership now;
         List<Held> lost;
@@ -128,17 +128,17 @@ public final class LocalConsensus implements Consensus {
         listeners.forEach(listener -> listener.leadershipChanged(now));
     }
 
-    /** Another leader took over, of which this manager, as after a pause, is yet to hear. */
+    /** Simulates a new leader that this manager has not noticed yet, as after a pause. */
     public synchronized void supersede() {
         superseded = true;
     }
 
-    /** Waits until a read waits to be confirmed after {@link #supersede}; false when that takes too long. */
+    /** Waits until a read is blocked after {@link #supersede}; returns false on timeout. */
     public boolean awaitRead() throws InterruptedException {
         return readWaits.await(10, TimeUnit.SECONDS);
     }
 
-    /** It hears of the other leader, which confirms the reads that waited. */
+    /** Reveals the new leader, which confirms the blocked reads. */
     public void noticeSuperseded() {
         depose(false);
         confirmation.complete(null);
@@ -166,7 +166,7 @@ public final class LocalConsensus implements Consensus {
         listener.run();
     }
 
-    /** Another manager takes part, which is heard from or not. */
+    /** Sets the second Raft member and its reachability. */
     void addPeer(String nodeId, boolean reachable) {
         members = List.of(members.getFirst(), new Member(nodeId, "127.0.0.1:2", true, false, reachable));
         memberListeners.forEach(Runnable::run);

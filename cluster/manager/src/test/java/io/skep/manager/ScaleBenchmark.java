@@ -73,14 +73,14 @@ import org.jspecify.annotations.Nullable;
  * one thread in virtual time.
  */
 final class ScaleBenchmark {
-    /** As {@link LeaderRuntime} and {@code StatusReports} have them. */
+    /** The same limits as in {@link LeaderRuntime} and {@code StatusReports}. */
     private static final int COMMANDS_PER_STEP_MAX = 512;
 
     private static final int STATUSES_PER_STEP_MAX = 2000;
     private static final int STATUSES_WAITING_MAX = 10_000;
     private static final Duration STEP = Duration.ofMillis(10);
     private static final int STEPS_PER_FLUSH = 10;
-    /** Else the leader takes the nodes for lost. */
+    /** Without session reports, the leader would mark the nodes as down. */
     private static final int STEPS_PER_SESSION_REPORT = 100;
 
     private static final List<TaskState> REPORTED =
@@ -262,14 +262,14 @@ final class ScaleBenchmark {
                 .build();
     }
 
-    /** Lets the time come in which nothing is to be done but to wait for new commands. */
+    /** Runs steps to let the leader become idle. */
     private void rest() {
         for (int i = 0; i < 100; i++) {
             turn();
         }
     }
 
-    /** One step of the leader, and now and then what nodes are told and report. */
+    /** Runs one leader step, and periodically exchanges assignments and statuses with the nodes. */
     private void turn() {
         now = now.plus(STEP);
         if (steps % STEPS_PER_SESSION_REPORT == 0) {
@@ -392,7 +392,7 @@ final class ScaleBenchmark {
         }
     }
 
-    /** Lets the nodes report, one after the other, as far as there is room. */
+    /** Collects the nodes' statuses round-robin until the queue is full. */
     private void report() {
         for (int i = 0; i < turns.size() && statusesWaiting < STATUSES_WAITING_MAX; i++) {
             Worker next = turns.remove();
@@ -416,7 +416,7 @@ final class ScaleBenchmark {
         }
         worker.stopped.clear();
         statusesWaiting += report.getUpdatesCount();
-        // As the leader gets it: parsed from the bytes of a node.
+        // Serialized and parsed again, as if it came over the network.
         Command command = Command.newBuilder()
                 .setRequestId(ids.nextId())
                 .setReportTaskStatus(

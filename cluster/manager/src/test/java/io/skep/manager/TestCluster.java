@@ -96,7 +96,7 @@ public final class TestCluster implements AutoCloseable {
         return start(member(nodeId, identity, port), start);
     }
 
-    /** Lets another manager join, with the certificate that a Skep node gets for the manager token. */
+    /** Joins another manager, with the certificate that a Skep node gets for the manager token. */
     public Manager join(Manager through) throws Exception {
         return join(through, freePort());
     }
@@ -118,7 +118,7 @@ public final class TestCluster implements AutoCloseable {
         return Objects.requireNonNull(members.get(manager.nodeId()));
     }
 
-    /** Starts a manager that becomes ready only with others. */
+    /** Starts a manager asynchronously, because it needs other managers to become ready. */
     CompletableFuture<Manager> startLater(Member member, Start start) {
         return CompletableFuture.supplyAsync(() -> {
             try {
@@ -161,7 +161,7 @@ public final class TestCluster implements AutoCloseable {
         return identity(root, who, now, now);
     }
 
-    /** Returns an identity with the certificate of another time, which is good for an hour. */
+    /** Returns an identity whose certificate was issued at the given time and is valid for an hour. */
     public static TlsIdentity identity(
             RootCertificateAuthority root, NodeIdentity who, Instant signed, Instant accepted)
             throws CredentialException {
@@ -187,7 +187,7 @@ public final class TestCluster implements AutoCloseable {
         return Objects.requireNonNull(manager.read().cluster()).getRootCa().getJoinTokens();
     }
 
-    /** Returns a node that must be there. */
+    /** Returns a node, which must exist. */
     public static Node node(Manager manager, String nodeId) {
         return Objects.requireNonNull(manager.localState().nodes().get(nodeId));
     }
@@ -202,7 +202,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Ends one manager as a crash would. */
+    /** Stops a manager abruptly. */
     void crash(Manager manager) {
         running.remove(manager.nodeId());
         manager.abort();

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  * then by submission.
  */
 public final class VirtualTime extends AbstractExecutorService implements ScheduledExecutorService, InstantSource {
-    /** By how much the time of day is off. */
+    /** The offset of the wall clock. */
     Duration skew = Duration.ZERO;
 
     private final PriorityQueue<ScheduledTask> queue =
@@ -48,7 +48,7 @@ public final class VirtualTime extends AbstractExecutorService implements Schedu
         return Instant.ofEpochSecond(1_000_000_000).plusNanos(nanos).plus(skew);
     }
 
-    /** Returns the ports of a manager that lives in this time, and has no connection to another one. */
+    /** Returns a manager environment that uses this virtual time and has no peer connections. */
     public ManagerEnvironment environment(Consensus log, Store store, IdSource ids, PeerProbe probe) {
         return new ManagerEnvironment(
                 log,
@@ -64,7 +64,7 @@ public final class VirtualTime extends AbstractExecutorService implements Schedu
                 probe);
     }
 
-    /** Lets time pass and runs all that becomes due. */
+    /** Advances the clock and runs the tasks that become due. */
     public void advance(Duration duration) {
         long end = nanos + duration.toNanos();
         while (!queue.isEmpty() && queue.peek().at() <= end) {
@@ -75,12 +75,12 @@ public final class VirtualTime extends AbstractExecutorService implements Schedu
         nanos = end;
     }
 
-    /** Runs what is due now, and what that leads to. */
+    /** Runs the tasks that are due now, including those that they submit. */
     public void settle() {
         advance(Duration.ZERO);
     }
 
-    /** Returns how many tasks wait, now or for their time. */
+    /** Returns the number of queued tasks, due or delayed. */
     public int tasks() {
         return queue.size();
     }

@@ -77,7 +77,7 @@ public final class CertificateSigner implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** Called by the consensus, and once at the start. */
+    /** Called on each leadership change, and once at startup. */
     public synchronized void leadershipChanged() {
         Leadership leadership = consensus.leadership();
         boolean begins = leadership.ready() && !leading;

@@ -82,7 +82,7 @@ public final class NodeCertificateService extends NodeCAGrpc.NodeCAImplBase {
         return Identifiers.of(Digests.sha256().digest(request.toByteArray()));
     }
 
-    /** Answers at once when the state is final, and otherwise when it becomes so; the caller ends the wait. */
+    /** Responds once the issuance state is final. There is no timeout; the client cancels the call. */
     @Override
     public void nodeCertificateStatus(
             NodeCertificateStatusRequest request, StreamObserver<NodeCertificateStatusResponse> response) {

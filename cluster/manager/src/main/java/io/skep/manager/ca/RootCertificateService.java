@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /** The CA gRPC service, which serves the root CA certificate to anyone and the unlock key to managers. */
 public final class RootCertificateService extends CAGrpc.CAImplBase {
-    /** The unlock keys of a cluster carry this subsystem, those of its networks others. */
+    /** The subsystem that distinguishes unlock keys from network keys. */
     private static final String UNLOCK_SUBSYSTEM = "swarm-manager";
 
     private final Supplier<ClusterState> state;

@@ -107,7 +107,7 @@ public final class AssignmentSet {
             Secret secret = state.secrets().get(id);
             if (secret != null
                     && usersOfSecret.computeIfAbsent(id, key -> new HashSet<>()).add(task.getId())) {
-                // The version info has a digest of an earlier value.
+                // The version info is withheld because it contains a digest of an earlier value.
                 changes.put(
                         "secret " + id,
                         change(
@@ -191,7 +191,7 @@ public final class AssignmentSet {
         return ids;
     }
 
-    /** Returns whether all fields but the status and the meta data are equal. Most of them are the same objects. */
+    /** Compares all fields except the status and metadata. Most of them are identical instances. */
     static boolean equalsIgnoringStatus(Task one, Task other) {
         return one.getDesiredStateValue() == other.getDesiredStateValue()
                 && one.getSlot() == other.getSlot()

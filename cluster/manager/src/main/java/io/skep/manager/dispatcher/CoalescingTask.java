@@ -50,7 +50,7 @@ final class CoalescingTask {
         }
     }
 
-    /** Runs the task now, whenever it ran last. */
+    /** Runs the task immediately, ignoring the interval. */
     synchronized void wakeNow() {
         wanted = true;
         lastNanos = ports.ticker().nanoTime() - intervalNanos;

@@ -89,10 +89,10 @@ public final class Dispatcher implements AutoCloseable {
     private static final Duration REGISTRATION_INTERVAL = Duration.ofSeconds(8);
     private static final int REGISTRATIONS_MAX = 3;
 
-    /** Is told of a node whose session has expired. */
+    /** Notified when a node's session expires. */
     @FunctionalInterface
     public interface LossListener {
-        /** Takes the node, and whether its host closed the connection and so was still up. */
+        /** Reports a lost node. {@code exited} means that its host closed the connection, and so was still up. */
         void onLost(String nodeId, boolean exited);
     }
 
@@ -203,7 +203,7 @@ public final class Dispatcher implements AutoCloseable {
         return known == null ? null : known.session;
     }
 
-    /** Returns the session of that id, or fails as agents expect it. */
+    /** Returns the session with this ID, or throws the gRPC status that agents expect. */
     NodeSession require(String nodeId, String sessionId) {
         requireOpen();
         Entry known = byNode.get(nodeId);
@@ -226,21 +226,21 @@ public final class Dispatcher implements AutoCloseable {
         return period;
     }
 
-    /** Ends all sessions, so that their nodes go to other managers or come again. */
+    /** Closes all sessions, so that their nodes reconnect to this or another manager. */
     public void closeAllSessions() {
         for (Entry entry : List.copyOf(byNode.values())) {
             drop(entry.session, mustDisconnect());
         }
     }
 
-    /** Ends a session whose node must start over, such as one whose reports were lost. */
+    /** Closes a session so that its node registers again, for example after its status updates were lost. */
     public void drop(NodeSession session, Status status) {
         if (byNode.computeIfPresent(session.nodeId(), (id, known) -> known.session == session ? null : known) == null) {
             session.close(status);
         }
     }
 
-    /** Ends the session of a node that leaves, if it has one here. */
+    /** Closes the session of a departing node, if this manager holds it. */
     public void closeSessionOf(String nodeId) {
         Entry known = byNode.get(nodeId);
         if (known != null) {
@@ -281,7 +281,7 @@ public final class Dispatcher implements AutoCloseable {
         }
     }
 
-    /** Returns how often the node of a session is to send a heartbeat. */
+    /** Returns the heartbeat period of a session. */
     private Duration period(NodeSession session) {
         if (session.liveness() == null) {
             return heartbeatPeriod();
@@ -292,7 +292,7 @@ public final class Dispatcher implements AutoCloseable {
         return usual.compareTo(shared) < 0 ? shared : usual;
     }
 
-    /** Returns how often nodes are to send a heartbeat as the cluster's settings say. */
+    /** Returns the heartbeat period from the cluster spec, or the default. */
     public Duration heartbeatPeriod() {
         Cluster cluster = store.state().cluster();
         if (cluster == null || !cluster.getSpec().getDispatcher().hasHeartbeatPeriod()) {
@@ -411,7 +411,7 @@ public final class Dispatcher implements AutoCloseable {
             byNode.values().forEach(entry -> entry.session.markAllChanged(commit));
             return;
         }
-        // Gathered first, so that a node hears of all that one commit changed in one message.
+        // Collected first, so that a node receives all changes of a commit in one message.
         Map<NodeSession, Set<String>> touched = new LinkedHashMap<>();
         boolean names = false;
         for (Event<?> event : commit.events()) {
@@ -484,8 +484,8 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Ends a session whose node has since registered from another address, at another manager. If this one is still in
-     * use there are two hosts, and it is rejected when it registers again.
+     * Closes a session whose node has since registered with another manager from a different address. If the session is
+     * still in use, two hosts share the identity, and this one is rejected when it registers again.
      */
     private void dropIfSuperseded(NodeSession session) {
         Node node = store.state().nodes().get(session.nodeId());

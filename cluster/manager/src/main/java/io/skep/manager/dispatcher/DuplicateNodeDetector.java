@@ -46,12 +46,16 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
      */
     private static final Duration ANSWERED_WITHIN = Duration.ofMillis(1150);
 
-    /** How long the first host may take to restart or reconnect before a second one gets its place. */
+    /** How long the original host may take to restart or reconnect before a second one may replace it. */
     private static final Duration HOLD = Duration.ofSeconds(10);
 
     private static final Duration RETENTION = Duration.ofSeconds(30);
 
-    /** @param absentNanos when the first host was first found gone, if it is */
+    /**
+     * A rejected duplicate host.
+     *
+     * @param absentNanos when the original host was first found absent; valid only if {@code absent}
+     */
     private record Rejection(String address, String message, long attemptNanos, boolean absent, long absentNanos) {}
 
     private final ManagerEnvironment ports;
@@ -111,7 +115,7 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
                 throw Status.ALREADY_EXISTS.withDescription(next.message()).asRuntimeException();
             }
         }
-        // The only manager has no sessions when it starts, and a copy may call before the original does.
+        // A single manager starts without sessions, and a clone may connect before the original host does.
         if (alone
                 && newProcess
                 && now - startNanos < HOLD.toNanos()
@@ -131,7 +135,7 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
                 + "; its swarm directory was probably copied";
     }
 
-    /** The hosts that this manager has rejected lately. */
+    /** Returns a condition for each host that this manager recently rejected. */
     public synchronized List<NodeCondition> conditions() {
         expireRejections();
         List<NodeCondition> conditions = new ArrayList<>();
@@ -148,7 +152,7 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
         rejections.values().removeIf(rejection -> now - rejection.attemptNanos() > RETENTION.toNanos());
     }
 
-    /** Completes with the first answer that knows of a session, or when all have answered. */
+    /** Completes with the first response that reports a session, or when all managers have responded. */
     private CompletableFuture<ProbeSessionResponse> probeAll(ProbeSessionRequest request) {
         List<CompletableFuture<ProbeSessionResponse>> answers = new ArrayList<>();
         answers.add(probeLocal(request));
@@ -219,7 +223,7 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
             answer.complete(ABSENT);
             return;
         }
-        // The kernel counts in coarse ticks, so only an answer well after the start proves anything.
+        // Kernel timestamps are coarse, so only a response well after polling started proves liveness.
         if (link == null
                 || link.idleNanos() < Math.min(waited - POLL_PERIOD.toNanos() / 2, ANSWERED_WITHIN.toNanos())) {
             answer.complete(ProbeSessionResponse.newBuilder()

@@ -42,10 +42,10 @@ public final class ManagerFailureDetector implements AutoCloseable {
     private static final int PROBES_OF_NEW_LEADER = 10;
 
     private static final class Suspect {
-        /** Probes since it was suspected. */
+        /** The number of probes since the manager became a suspect. */
         private int probes;
 
-        /** For how long it was probed without an answer. */
+        /** How long its probes have gone unanswered. */
         private long silentNanos;
 
         private boolean answered;

@@ -22,10 +22,10 @@ public final class ManagerList {
     private List<WeightedPeer> told = List.of();
 
     /**
-     * Makes the list.
+     * Creates the list.
      *
      * @param address host:port of this manager
-     * @param onChange called when the list is another one than before
+     * @param onChange called when the list has changed
      */
     public ManagerList(ManagerEnvironment ports, String address, Runnable onChange) {
         this.ports = ports;
@@ -33,7 +33,7 @@ public final class ManagerList {
         this.onChange = onChange;
     }
 
-    /** Returns the list as it is now; it is never empty. */
+    /** Returns the current list, which is never empty. */
     public List<WeightedPeer> current() {
         List<WeightedPeer> now = new ArrayList<>();
         for (Member member : ports.consensus().members()) {
@@ -42,7 +42,7 @@ public final class ManagerList {
             }
         }
         if (now.isEmpty()) {
-            // A list without any would leave nodes without a manager for good.
+            // An empty list would leave nodes permanently without a manager.
             now.add(weighted(ports.consensus().selfId(), address));
         }
         synchronized (this) {
@@ -51,7 +51,7 @@ public final class ManagerList {
         }
     }
 
-    /** Called by the consensus when the members may be others than before. */
+    /** Called when the Raft membership may have changed. */
     public void refresh() {
         List<WeightedPeer> now = current();
         synchronized (this) {
@@ -63,7 +63,7 @@ public final class ManagerList {
         onChange.run();
     }
 
-    /** Returns HOSTNAME:PORT of those managers whose address can change, which one on loopback cannot. */
+    /** Returns HOSTNAME:PORT of each manager, except those on a loopback address, which cannot change. */
     static List<String> hostNames(List<WeightedPeer> managers, ClusterState state) {
         List<String> names = new ArrayList<>();
         for (WeightedPeer manager : managers) {

@@ -54,7 +54,7 @@ public final class NetworkAttachmentService extends ResourceAllocatorGrpc.Resour
      */
     private CompletableFuture<String> requireAllocated(String id, String nodeId) {
         Task task = state.get().tasks().get(id);
-        // One that has an address may wait for its node, which is another matter.
+        // An attachment that has an address may be waiting for its node, which is not an allocation failure.
         String failure = task == null || task.getNetworksCount() > 0
                 ? ""
                 : task.getStatus().getErr();

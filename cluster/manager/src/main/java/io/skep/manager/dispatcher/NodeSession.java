@@ -60,7 +60,7 @@ public final class NodeSession {
         return id;
     }
 
-    /** Returns until when the session lives, in the time of the ticker. */
+    /** Returns the session's expiry, in ticker time. */
     long deadlineNanos() {
         return deadlineNanos;
     }
@@ -80,19 +80,19 @@ public final class NodeSession {
         return address;
     }
 
-    /** Returns whether the node has not ended its stream of session messages. */
+    /** Returns whether the node's session stream is still open. */
     boolean isConnected() {
         MessageStream current = stream;
         return current != null && !current.observer.isCancelled();
     }
 
-    /** The node opened its session from this IP address. */
+    /** Sets the IP address that the node opened its session from. */
     NodeSession withAddress(String next) {
         address = next;
         return this;
     }
 
-    /** The node opened its session over this connection. */
+    /** Sets the liveness of the connection that the node opened its session on. */
     synchronized void setLiveness(@Nullable ConnectionLiveness next) {
         silentNanos = 0;
         link = next;
@@ -109,7 +109,7 @@ public final class NodeSession {
         return silentNanos;
     }
 
-    /** Takes the stream of session messages and sends the first one; a former stream ends. */
+    /** Starts a new session stream, closes the previous one and sends the first message. */
     void open(MessageStream next) {
         MessageStream former = stream;
         stream = next;
@@ -180,14 +180,14 @@ public final class NodeSession {
         }
     }
 
-    /** Sends what the node has to know now, unless it is what was sent last. */
+    /** Sends the current session message, unless it equals the last one sent. */
     void sendMessage() {
         MessageStream current = stream;
         if (current == null || current.observer.isCancelled() || !current.observer.isReady()) {
             return;
         }
         Node known = ports.store().state().nodes().get(nodeId);
-        // Noted before the state is read, so that no change is missed from here on.
+        // Set before the state is read, so that no later change is missed.
         answersNames = known != null && known.getDescription().getAnswersNames();
         ClusterState state = ports.store().state();
         Node node = state.nodes().get(nodeId);
@@ -232,7 +232,7 @@ public final class NodeSession {
         private volatile Runnable whenReady = () -> {};
         private @Nullable SessionMessage last;
 
-        /** Must be made before the method of the service returns. */
+        /** Must be called before the gRPC service method returns. */
         MessageStream(ServerCallStreamObserver<SessionMessage> observer) {
             this.observer = observer;
             observer.setOnReadyHandler(() -> whenReady.run());
@@ -277,7 +277,7 @@ public final class NodeSession {
                 ids = touched;
                 touched = new LinkedHashSet<>();
             }
-            // Read after the marks were taken: whatever marks from here on is sent again, and nothing is missed.
+            // Read after taking the dirty IDs, so that a concurrent change is sent again instead of being missed.
             ClusterState state = ports.store().state();
             List<AssignmentChange> changes = sent == 0 ? set.complete(state) : set.changes(state, ids);
             if (sent > 0 && changes.isEmpty()) {

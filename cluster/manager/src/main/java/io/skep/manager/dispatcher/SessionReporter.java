@@ -75,7 +75,7 @@ public final class SessionReporter implements AutoCloseable {
         }
     }
 
-    /** Reports after a while, and not before. Called under the lock. */
+    /** Reschedules the next report. Called under the lock. */
     private void scheduleReport(Duration delay) {
         if (closed) {
             return;
@@ -107,7 +107,7 @@ public final class SessionReporter implements AutoCloseable {
             lost = new LinkedHashMap<>();
         }
         List<String> live = new ArrayList<>(liveNodes.get());
-        // One that came back in the meantime is not lost.
+        // A node that has reconnected meanwhile is not lost.
         live.forEach(gone::remove);
         var _ = router.execute(Command.newBuilder()
                         .setRequestId(ports.ids().nextId())

@@ -66,7 +66,7 @@ public final class StatusReports {
         this.pump = new CoalescingTask(ports, BATCH, this::send);
     }
 
-    /** Takes the statuses that a node reports; completes when it has, or fails with the status to answer. */
+    /** Queues a node's status updates. Completes once they are queued, or fails with the gRPC status for the node. */
     synchronized CompletableFuture<Void> add(
             NodeSession session, List<UpdateTaskStatusRequest.TaskStatusUpdate> updates) {
         if (offers.isEmpty() && fits(updates)) {

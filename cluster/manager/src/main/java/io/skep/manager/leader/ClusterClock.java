@@ -53,13 +53,13 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration READING_LIFETIME = Duration.ofSeconds(15);
 
-    /** More than a slow response can distort a reading. */
+    /** Exceeds the error that a slow response can add to a reading. */
     private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
     private static final Duration SUSPICIOUS_JUMP = Duration.ofDays(1);
     private static final Duration PROBATION = Duration.ofMinutes(5);
 
-    /** What a clock showed at a time of this manager's ticker. */
+    /** A clock reading and the local ticker time at which it was taken. */
     private record Reading(Instant time, long nanos) {
         Instant at(long nowNanos) {
             return time.plusNanos(nowNanos - nanos);
@@ -81,7 +81,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
     private boolean voter;
     private @Nullable Reading agreed;
 
-    /** The latest time that the cluster is known to have had. */
+    /** The latest time that the cluster clock is known to have reached. */
     private Instant reached = Instant.EPOCH;
 
     private @Nullable Long jumpedNanos;
@@ -107,7 +107,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
             otherVoters =
                     voters.stream().filter(each -> !each.nodeId().equals(self)).toList();
             voter = otherVoters.size() < voters.size();
-            // The only manager needs a time from before it leads, to notice a jump in between.
+            // A single manager needs a reading from before its election, to detect a jump in between.
             var _ = instant();
             List<String> ids = otherVoters.stream().map(Member::nodeId).toList();
             readings.keySet().retainAll(ids);
@@ -161,7 +161,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
         withoutVote.remove(managerId);
         long roundTrip = environment.ticker().nanoTime() - sentNanos;
         if (roundTrip > CALL_TIMEOUT.toNanos()) {
-            // This process stood still, so the age of the response is unknown.
+            // This process was stalled, so the age of the response is unknown.
             return;
         }
         long nanos = sentNanos + roundTrip / 2;
@@ -200,7 +200,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
         return agreed != null;
     }
 
-    /** Notes a time that the cluster has had, so that a clock that returns to it is believed at once. */
+    /** Records a time that the cluster has reached, so that a jump up to that time needs no probation. */
     synchronized void reached(Instant time) {
         reached = time.isAfter(reached) ? time : reached;
     }

@@ -87,10 +87,10 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
     }
 
     /**
-     * Runs a command on the leader, once.
+     * Runs a command on the leader exactly once.
      *
-     * @return completed when the local state holds the effect; fails with {@link CommandException}: why the command was
-     *     refused, or UNAVAILABLE when no leader answered in time
+     * @return completes when the local state contains its effect; fails with {@link CommandException} if the command is
+     *     rejected, with UNAVAILABLE if no leader responds in time
      */
     public CompletableFuture<CommittedResult> execute(Command command) {
         if (command.getRequestId().isEmpty()) {
@@ -100,8 +100,8 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
     }
 
     /**
-     * Returns a state that holds every write that any manager acknowledged before the call. The future fails with
-     * {@link CommandException} UNAVAILABLE when no majority answered in time.
+     * Returns a state that contains every write acknowledged by any manager before the call. Fails with
+     * {@link CommandException} UNAVAILABLE if no quorum responds in time.
      */
     public CompletableFuture<ClusterState> read() {
         return begin(new Read());
@@ -145,7 +145,7 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
         expired.forEach(Call::expire);
     }
 
-    /** Called by the consensus: calls that wait for another leader go on. */
+    /** Resumes the calls that are waiting for a new leader. */
     @Override
     public void leadershipChanged(Leadership leadership) {
         List<Call<?>> calls;
@@ -175,13 +175,13 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
         private boolean landed;
         private boolean busy;
 
-        /** Returns the outcome of one attempt; any failure that is no {@link CommandException} calls for another. */
+        /** Runs one attempt. Any failure other than a {@link CommandException} is retried. */
         abstract CompletableFuture<T> attempt(Leadership leadership);
 
-        /** Returns what completes once the value may be given to the caller. */
+        /** Completes once the value may be returned to the caller. */
         abstract CompletableFuture<Void> whenVisible(T value);
 
-        /** Returns whether the call waits for one other manager to answer it. */
+        /** Returns whether the call is forwarded to another manager. */
         abstract boolean isRemote(Leadership leadership);
 
         final void attempt() {
@@ -210,7 +210,7 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
                 underway = number == attempts ? outcome : underway;
             }
             CompletableFuture<T> awaited = outcome;
-            // Not on the thread that completes it: that is the one which applies the log.
+            // Asynchronous, because the future completes on the thread that applies the Raft log.
             var _ = outcome.whenCompleteAsync((value, failure) -> onAttemptFinished(number, awaited), executor);
         }
 
@@ -411,10 +411,10 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
     }
 
     /**
-     * Asks one manager. The future fails with {@link CommandException} when the command was refused; when it is
-     * cancelled, so is the call.
+     * Sends a command to one manager. The future fails with {@link CommandException} if the command is rejected.
+     * Cancelling the future cancels the RPC.
      *
-     * @param deadline until when to wait, in the time of the ticker
+     * @param deadline in ticker time
      */
     public static CompletableFuture<CommittedResult> forward(
             LeaderFutureStub manager, Command command, long deadline, Deadline.Ticker ticker) {
@@ -456,7 +456,7 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
         return new CommandException(Code.UNAVAILABLE, "this manager is stopping");
     }
 
-    /** Ends all calls. */
+    /** Fails all open calls. */
     @Override
     public void close() {
         List<Call<?>> ended;

@@ -120,7 +120,7 @@ public final class LeaderRuntime implements AutoCloseable {
         Instant last;
         long lastNanos;
 
-        /** When the loop wants to be stepped again, in the time of the ticker, or null. */
+        /** The ticker time at which the loop's next step is due, or null. */
         @Nullable
         Long wakeNanos;
 
@@ -217,10 +217,10 @@ public final class LeaderRuntime implements AutoCloseable {
     }
 
     /**
-     * Runs a command, if this manager leads.
+     * Runs a command if this manager is the leader.
      *
-     * @return fails with {@link CommandException} when the command is refused, and with any other exception when it
-     *     must be sent again, here or elsewhere
+     * @return fails with {@link CommandException} if the command is rejected, or with any other exception if it must be
+     *     retried on this or another manager
      */
     CompletableFuture<CommittedResult> submit(Command command) {
         Leadership now = consensus.leadership();
@@ -371,7 +371,7 @@ public final class LeaderRuntime implements AutoCloseable {
             return;
         }
         if (current == null) {
-            // The outcome of the last proposal, or another leadership, asks for a round as well.
+            // The completion of the last proposal and a leadership change also trigger a round.
             wakeAt(backoffUntilNanos);
             return;
         }
@@ -471,7 +471,7 @@ public final class LeaderRuntime implements AutoCloseable {
                     new CommandException(Code.UNKNOWN, "the leader failed to run the request: " + Causes.message(e));
             commands.forEach(pending -> pending.answer().completeExceptionally(refusal));
             activeTerm = null;
-            // Keeps a loop that fails at once from failing at full speed.
+            // Back off, so that a loop that fails immediately does not spin.
             backoffUntilNanos = nowNanos + RETRY.toNanos();
         }
     }
@@ -567,9 +567,7 @@ public final class LeaderRuntime implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the object of a result as it is at the end of its step, in which the control loops changed it further.
-     */
+    /** Updates a result's object to its state at the end of the step, since control loops may have changed it. */
     private static CommandResult refreshed(CommandResult result, ClusterState state) {
         CommandResult.Builder fresh = result.toBuilder();
         switch (result.getKindCase()) {

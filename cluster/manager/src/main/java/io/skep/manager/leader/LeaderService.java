@@ -33,10 +33,10 @@ public final class LeaderService extends LeaderGrpc.LeaderImplBase {
             Metadata.Key.of("skep-forwarded", Metadata.ASCII_STRING_MARSHALLER);
     private static final Context.Key<Boolean> IS_FORWARDED = Context.key("skep-forwarded");
 
-    /** Marks the calls that a manager makes to the one that it takes for the leader. */
+    /** Adds the header that marks a call as forwarded to the presumed leader. */
     static final ClientInterceptor FORWARDED = MetadataUtils.newAttachHeadersInterceptor(forwardedHeaders());
 
-    /** Reads that mark. */
+    /** Exposes the forwarded header in the call context. */
     private static final ServerInterceptor READ_FORWARDED = new ServerInterceptor() {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -62,7 +62,7 @@ public final class LeaderService extends LeaderGrpc.LeaderImplBase {
         return headers;
     }
 
-    /** Returns the service, which knows of each call whether a manager passed it on. */
+    /** Returns the service with the interceptor that detects forwarded calls. */
     public ServerServiceDefinition definition() {
         return ServerInterceptors.intercept(this, READ_FORWARDED);
     }

@@ -94,10 +94,10 @@ public final class ClusterLogReader implements AutoCloseable {
     }
 
     /**
-     * Begins to read.
+     * Starts reading logs.
      *
-     * @param state in which the selected tasks are looked up
-     * @throws CommandException RESOURCE_EXHAUSTED when there are too many readers
+     * @param state used to look up the selected tasks
+     * @throws CommandException RESOURCE_EXHAUSTED if there are too many subscriptions
      */
     public static ClusterLogReader start(
             SubscriptionMessage subscription,
@@ -276,7 +276,7 @@ public final class ClusterLogReader implements AutoCloseable {
                                 + String.join(", ", failures));
     }
 
-    /** Ends what sends lines; returns false when that was done before. */
+    /** Closes all log sources; returns false if the reader was already closed. */
     private boolean end() {
         synchronized (this) {
             if (ended) {
@@ -303,7 +303,7 @@ public final class ClusterLogReader implements AutoCloseable {
         }
     }
 
-    /** Ends the reading; nothing is called any more when this returns, unless a call is under way. */
+    /** Stops reading. No callback starts after this returns, but one in progress may still finish. */
     @Override
     public void close() {
         end();

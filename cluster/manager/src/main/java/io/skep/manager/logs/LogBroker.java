@@ -129,7 +129,7 @@ public final class LogBroker {
         }
     }
 
-    /** Gathers the lines that a subscription selects until the result is closed. */
+    /** Collects the selected log messages until the returned subscription is closed. */
     Subscription subscribe(SubscriptionMessage subscription, LogBrokerSink sink) {
         Subscription made = new Subscription(subscription, sink);
         if (collections.size() >= SUBSCRIPTIONS_MAX) {
@@ -177,7 +177,7 @@ public final class LogBroker {
         }
     }
 
-    /** Called by the consensus for each commit: nodes that get a task which is followed are asked for it. */
+    /** Sends subscriptions with follow to the nodes that a commit assigns a selected task to. */
     public void committed(Commit commit) {
         if (collections.isEmpty()) {
             return;
@@ -202,7 +202,7 @@ public final class LogBroker {
         });
     }
 
-    /** Returns the nodes that run, or ran, what is selected. */
+    /** Returns the selected nodes and the nodes of the selected tasks. */
     static Set<String> nodes(ClusterState state, SubscriptionMessage subscription) {
         Set<String> found = new LinkedHashSet<>();
         for (Task task : tasks(state, subscription)) {
@@ -215,8 +215,8 @@ public final class LogBroker {
     }
 
     /**
-     * Returns the selected tasks: those named, and those of services that may have a log; with follow also those that
-     * are still to get one, as they may be over as soon as they run.
+     * Returns the explicitly selected tasks, and the tasks of the selected services that may have a log. With follow,
+     * includes tasks that have not started yet, because they may exit immediately.
      */
     static List<Task> tasks(ClusterState state, SubscriptionMessage subscription) {
         LogSelector selector = subscription.getSelector();

@@ -166,7 +166,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
             });
         }
 
-        /** Does something when the node hangs up, at once if it has. */
+        /** Runs an action when the node cancels the call, or immediately if it already has. */
         void onCancel(Runnable action) {
             onGone.add(action);
             if (out.isCancelled()) {
@@ -174,7 +174,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
             }
         }
 
-        /** Returns whether the node is still there. */
+        /** Sends a message; returns false if the node has cancelled the call. */
         boolean send(ImagePart part) throws InterruptedException {
             while (!out.isReady() && !out.isCancelled()) {
                 news.acquire();
@@ -405,7 +405,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
         return newest;
     }
 
-    /** Returns null if the node does not have it or does not respond. */
+    /** Returns null if the node lacks the requested content or does not respond. */
     private @Nullable NodeResponse requestFrom(String nodeId, ReadImageRequest request, String more) {
         String uri = "/parts?image=" + URLEncoder.encode(request.getImage(), StandardCharsets.UTF_8) + "&digest="
                 + URLEncoder.encode(request.getDigest(), StandardCharsets.UTF_8) + "&offset=" + request.getOffset()

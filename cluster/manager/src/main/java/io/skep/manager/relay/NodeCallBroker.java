@@ -82,7 +82,7 @@ public final class NodeCallBroker {
         return joint;
     }
 
-    /** Returns the call that a node fetches, or null when there is none for it. */
+    /** Returns the call with this ID if it is addressed to the node; otherwise null. */
     @Nullable
     RelayedCall find(String callId, String nodeId) {
         RelayedCall joint = activeCalls.get(callId);

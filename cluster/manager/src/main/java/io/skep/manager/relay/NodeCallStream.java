@@ -34,9 +34,9 @@ public final class NodeCallStream<S, R> {
     }
 
     /**
-     * Returns the next message, or null after the last.
+     * Returns the next message, or null at the end of the stream.
      *
-     * @throws IOException when the other end is gone
+     * @throws IOException if the peer has disconnected
      */
     @Nullable
     public R read() throws IOException, InterruptedException {
@@ -53,12 +53,12 @@ public final class NodeCallStream<S, R> {
         return new IOException(description == null ? String.valueOf(status.getCode()) : description, e);
     }
 
-    /** Says that no more will be written; the other end may go on. */
+    /** Closes the sending side. The peer may continue to send. */
     public void halfClose() {
         call.halfClose();
     }
 
-    /** Ends the call whatever state it is in. */
+    /** Cancels the call, in any state. */
     public void cancel() {
         call.cancel("request canceled", null);
     }

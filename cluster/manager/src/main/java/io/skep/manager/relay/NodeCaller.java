@@ -38,9 +38,9 @@ public final class NodeCaller {
     private final String ownAddress;
 
     /**
-     * Makes a caller.
+     * Creates a caller.
      *
-     * @param ownAddress where this manager reaches itself, which need not be where others do
+     * @param ownAddress the address at which this manager connects to itself; may differ from its advertise address
      */
     public NodeCaller(PeerChannels peers, NodeWatch nodes, String selfId, String ownAddress) {
         this.peers = peers;
@@ -103,7 +103,7 @@ public final class NodeCaller {
                 String.valueOf(refusal.getDescription()));
     }
 
-    /** Returns whether a manager has the node and could not reach it; others are down, older, or do not have it. */
+    /** Returns whether an error may be from the node's manager, not from one that lacks the session or the RPC. */
     private static boolean isFromSessionManager(Status status) {
         return switch (status.getCode()) {
             case NOT_FOUND, UNIMPLEMENTED -> false;

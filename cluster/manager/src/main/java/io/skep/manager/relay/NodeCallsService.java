@@ -12,7 +12,7 @@ import io.skep.wire.NodeRequest;
 import io.skep.wire.WaitingCall;
 import org.jspecify.annotations.Nullable;
 
-/** The NodeCallBroker gRPC service, through which nodes listen for calls, accept them and respond. */
+/** The NodeCalls gRPC service, through which nodes listen for calls, accept them and respond. */
 public final class NodeCallsService extends NodeCallsGrpc.NodeCallsImplBase {
     private final NodeCallBroker calls;
 

@@ -64,7 +64,7 @@ public final class VolumeRelay {
         return stream;
     }
 
-    /** Ends the connections of attempts that are over. */
+    /** Closes the streams of move attempts that have ended. */
     public void committed(Commit commit) {
         if (commit.before().volumes() != commit.after().volumes()) {
             executor.execute(this::closeWithdrawn);

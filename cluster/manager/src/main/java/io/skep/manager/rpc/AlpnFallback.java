@@ -35,7 +35,7 @@ final class AlpnFallback extends SslContext {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // It is how gRPC asks.
+    @SuppressWarnings("deprecation") // gRPC still calls this method.
     public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
         return () -> PROTOCOLS;
     }

@@ -17,9 +17,9 @@ public final class AsyncResponses {
     private AsyncResponses() {}
 
     /**
-     * Answers when the outcome is there. Must be called before the method of the service returns.
+     * Sends the response when the future completes. Must be called before the service method returns.
      *
-     * @param answer makes the answer of the outcome; it may throw a status
+     * @param answer converts the result to the response; may throw a status exception
      */
     public static <T, A> void send(CompletableFuture<T> outcome, StreamObserver<A> response, Function<T, A> answer) {
         ignoreCancellation(response);
@@ -45,7 +45,7 @@ public final class AsyncResponses {
         ((ServerCallStreamObserver<?>) response).setOnCancelHandler(() -> {});
     }
 
-    /** Returns the status that tells a node why its call failed. */
+    /** Converts a failure to the gRPC status for a node. */
     public static StatusRuntimeException status(Throwable failure) {
         return switch (Causes.unwrap(failure)) {
             case CommandException refusal -> CommandStatuses.forNode(refusal);

@@ -65,7 +65,7 @@ public final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements Ra
         peers.values().forEach(Peer::close);
     }
 
-    /** A peer opens a stream. Its certificate says who it is. */
+    /** Accepts a stream from a peer, which is identified by its certificate. */
     @Override
     public StreamObserver<RaftMessage> exchange(StreamObserver<RaftMessage> answers) {
         ServerCallStreamObserver<RaftMessage> out = (ServerCallStreamObserver<RaftMessage>) answers;
@@ -130,7 +130,7 @@ public final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements Ra
                 LOG.debug("raft: failed to open stream to peer node.id={}: {}", nodeId, e.toString());
                 return null;
             }
-            // A call that cannot be made may have ended already, on this very thread.
+            // A call that fails to start may already have been closed synchronously.
             PeerStream made = dialled.stream;
             ours = made == null || made.broken ? null : made;
             return ours;

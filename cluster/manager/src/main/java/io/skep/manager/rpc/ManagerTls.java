@@ -33,9 +33,10 @@ public final class ManagerTls {
     }
 
     /**
-     * For calls to one manager.
+     * Returns the context for connections to a manager.
      *
-     * @param name what the callee's certificate must hold: the node id of a certain manager, or the role of any
+     * @param name the name that the server certificate must contain: a node ID, or the manager role to accept any
+     *     manager
      */
     static SslContext client(TlsIdentity identity, String name) {
         try {

@@ -63,7 +63,7 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
         this.executor = executor;
     }
 
-    /** Returns the channel to a manager. One that failed before tries again at once. */
+    /** Returns the channel to a manager. A failed channel reconnects immediately. */
     @Override
     public ManagedChannel to(String nodeId, String address) {
         Peer known;

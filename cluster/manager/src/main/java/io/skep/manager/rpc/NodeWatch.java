@@ -19,7 +19,7 @@ public final class NodeWatch {
     /** Tests each state of the node to decide whether the wait is over. */
     @FunctionalInterface
     public interface Condition {
-        /** Called by one thread at a time, with null when there is no such node. */
+        /** Called by one thread at a time, with null if the node does not exist. */
         boolean met(@Nullable Node node);
     }
 
@@ -58,7 +58,7 @@ public final class NodeWatch {
     private final Executor executor;
     private final Map<String, Set<Waiter>> waiters = new LinkedHashMap<>();
 
-    /** Makes a watch that calls conditions on the executor. */
+    /** Creates a watch that evaluates conditions on the executor. */
     public NodeWatch(Store store, Executor executor) {
         this.store = store;
         this.executor = executor;

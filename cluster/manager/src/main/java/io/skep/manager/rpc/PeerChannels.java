@@ -6,10 +6,10 @@ import io.grpc.Channel;
 @FunctionalInterface
 public interface PeerChannels {
     /**
-     * Returns the channel to a manager; calls on it fail while the manager cannot be reached.
+     * Returns the channel to a manager. Its calls fail while the manager is unreachable.
      *
-     * @param nodeId who must answer, or {@link io.skep.certs.swarm.NodeIdentity#MANAGER_NAME} for whichever manager
-     *     serves at the address
+     * @param nodeId the expected node ID, or {@link io.skep.certs.swarm.NodeIdentity#MANAGER_NAME} to accept any
+     *     manager at the address
      * @param address host:port
      */
     Channel to(String nodeId, String address);

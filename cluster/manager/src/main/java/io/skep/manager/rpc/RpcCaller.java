@@ -26,12 +26,12 @@ public record RpcCaller(
         return identity.nodeId();
     }
 
-    /** Returns the caller of a call, which {@link AuthorizationInterceptor} let pass. */
+    /** Returns the caller of a call that {@link AuthorizationInterceptor} has authorized. */
     public static RpcCaller of(ServerCall<?, ?> call) {
         return required(call.getAttributes().get(ATTRIBUTE));
     }
 
-    /** Returns the caller of the current RPC, which {@link AuthorizationInterceptor} let pass. */
+    /** Returns the caller of the current RPC, which {@link AuthorizationInterceptor} has authorized. */
     public static RpcCaller current() {
         return required(KEY.get());
     }

@@ -22,7 +22,7 @@ public final class SkepNodeMetadata {
         return context.withValues(IS_SKEP, headers.containsKey(VERSION), REASON, reason == null ? "" : reason);
     }
 
-    /** Returns whether a Skep node makes the current RPC. */
+    /** Returns whether the caller of the current RPC is a Skep node. */
     public static boolean callerIsSkep() {
         return IS_SKEP.get();
     }

@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 public final class TcpLivenessMonitor {
     private static final int PROBE_SECONDS = 1;
 
-    /** After that time without an answer a connection is closed, whatever is on its way. */
+    /** A connection is closed after this long without a response, even with data in flight. */
     private static final int UNANSWERED_MILLIS = 15_000;
 
-    /** A probe a second should have been answered by then. */
+    /** With one probe per second, a response is overdue after this long. */
     private static final long LATE_MILLIS = 1_200;
 
     private final Deadline.Ticker ticker;
 
-    /** The connections that were accepted, by the address they come from. */
+    /** The accepted connections by remote address. */
     private final ConcurrentHashMap<SocketAddress, EpollSocketChannel> accepted = new ConcurrentHashMap<>();
 
     public TcpLivenessMonitor(Deadline.Ticker ticker) {
@@ -53,10 +53,7 @@ public final class TcpLivenessMonitor {
                 .withChildOption(EpollChannelOption.TCP_USER_TIMEOUT, UNANSWERED_MILLIS);
     }
 
-    /**
-     * Returns the link of the connection from that address; null for one from this machine, where both sides share a
-     * kernel.
-     */
+    /** Returns the liveness of the connection from an address; null for a local peer, which shares this kernel. */
     @Nullable
     public ConnectionLiveness from(InetSocketAddress remote) {
         EpollSocketChannel channel = accepted.get(remote);
@@ -123,7 +120,7 @@ public final class TcpLivenessMonitor {
                 return silent;
             }
             if (known.unacked() == 0) {
-                // Setting the interval of the probes anew sends one at once: they come by the second otherwise.
+                // Setting TCP_KEEPIDLE again sends a probe immediately; otherwise there is only one per second.
                 open.config().setTcpKeepIdle(PROBE_SECONDS);
                 return silent;
             }

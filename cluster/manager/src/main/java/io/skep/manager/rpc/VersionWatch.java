@@ -43,8 +43,8 @@ public final class VersionWatch {
     }
 
     /**
-     * Returns a future that completes once the local state is of that version or a later one, on the thread of the
-     * consensus or at once. Who waits no longer cancels it: the version may never come, here.
+     * Completes once the local state has at least this version, either immediately or on the consensus thread. A caller
+     * that stops waiting must cancel the future, because this manager may never reach the version.
      */
     public CompletableFuture<Void> reached(long version) {
         if (store.state().version() >= version) {

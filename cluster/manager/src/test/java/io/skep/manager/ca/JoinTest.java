@@ -149,7 +149,7 @@ class JoinTest {
         assertThat(manager.localState().nodes().size()).isEqualTo(2);
     }
 
-    /** As a Docker Engine 20.10 comes once it has renewed its certificate. */
+    /** Docker Engine 20.10 offers no ALPN protocol once it has renewed its certificate. */
     @Test
     void acceptsClientWithoutAlpn() throws Exception {
         worker.join(TestCluster.workerToken(manager));
@@ -250,7 +250,7 @@ class JoinTest {
                 () -> worker.heartbeat("any"),
                 Status.Code.PERMISSION_DENIED,
                 "node " + worker.nodeId() + " was removed from swarm");
-        // Its old certificate is worth nothing: it is asked for a token like anyone else.
+        // The old certificate is no longer accepted, so the node needs a join token.
         assertFails(
                 () -> worker.renew(),
                 Status.Code.INVALID_ARGUMENT,

@@ -161,7 +161,7 @@ class DispatcherTest {
                         peer.getPeer().getNodeId() + "@" + peer.getPeer().getAddr())
                 .containsExactly(manager.nodeId() + "@" + cluster.address(manager));
         assertThat(message.getRootCA()).isEqualTo(cluster.root.certificatePem());
-        // Stock engines refuse any other number of keys.
+        // Docker Engines reject any other number of keys.
         assertThat(message.getNetworkBootstrapKeysList().stream()
                         .collect(Collectors.groupingBy(EncryptionKey::getSubsystem, Collectors.counting())))
                 .containsOnlyKeys("networking:gossip", "networking:ipsec")
@@ -305,7 +305,7 @@ class DispatcherTest {
                 () -> task(tasks.getFirst().getId()),
                 task -> task.getStatus().getState() == TaskState.RUNNING);
         assertThat(running.getStatus().getAppliedBy()).isEqualTo(manager.nodeId());
-        // A state never goes back.
+        // A task never returns to an earlier state.
         worker.report(session, running.getId(), TaskState.PREPARING);
         worker.report(session, tasks.getLast().getId(), TaskState.RUNNING);
         Eventually.get(
@@ -359,7 +359,7 @@ class DispatcherTest {
                     () -> other.report(otherSession, task.getId(), TaskState.FAILED),
                     Status.Code.PERMISSION_DENIED,
                     task.getId());
-            // One that nobody knows is passed over.
+            // The status of an unknown task is ignored.
             other.report(otherSession, "unknown-task", TaskState.FAILED);
         }
     }

@@ -81,7 +81,7 @@ class SessionTimingTest {
             time.advance(dispatcher.heartbeat(session));
         }
         assertThat(dispatcher.liveNodes()).containsExactly("node");
-        // The last heartbeat asked for the next one after a period that is drawn by lot, by half a second at most.
+        // The period in the last heartbeat response has up to half a second of jitter.
         time.advance(PERIOD.multipliedBy(2).minusSeconds(2));
         assertThat(lost).isEmpty();
         time.advance(Duration.ofSeconds(4));

@@ -101,7 +101,7 @@ class LeaderRuntimeTest {
         CompletableFuture<CommittedResult> second = runtime.submit(config("a"));
         CompletableFuture<CommittedResult> third = runtime.submit(config("b"));
         awaitHeld(2);
-        // The refusal rests on an entry that may be lost, so it waits for it as well.
+        // The rejection depends on an uncommitted entry, so it also waits for the commit.
         assertThat(second).isNotDone();
         log.release();
         assertThat(first.get(10, TimeUnit.SECONDS).result().hasConfig()).isTrue();
@@ -130,7 +130,7 @@ class LeaderRuntimeTest {
             answer.get(10, TimeUnit.SECONDS);
         }
         assertThat(store.state().configs().size()).isEqualTo(208);
-        // While eight entries were on their way, all others waited, and share the next one.
+        // With eight entries in flight, the remaining commands were batched into a ninth.
         assertThat(store.state().version()).isEqualTo(before + 9);
     }
 

@@ -51,7 +51,7 @@ class LogsTest {
         subscriptions = new Received<>();
         LogBrokerGrpc.newStub(worker.channel())
                 .listenSubscriptions(ListenSubscriptionsRequest.getDefaultInstance(), subscriptions.observer());
-        // An answer on the same connection shows that the listening has begun.
+        // A round trip on the same connection ensures that the listener is registered.
         assertThat(publish("unknown").end().getStatus().getCode()).isEqualTo(Status.Code.NOT_FOUND);
     }
 

@@ -47,7 +47,7 @@ class NodeCallBrokerTest {
         worker.join(TestCluster.workerToken(holding));
         waiting = new Received<>();
         NodeCallsGrpc.newStub(worker.channel()).listen(ListenCallsRequest.getDefaultInstance(), waiting.observer());
-        // An answer on the same connection shows that the listening has begun.
+        // A round trip on the same connection ensures that the listener is registered.
         assertThatThrownBy(() -> fetch("unknown").read())
                 .isInstanceOfSatisfying(
                         StatusException.class,
@@ -136,7 +136,7 @@ class NodeCallBrokerTest {
         call.cancel("done", null);
         assertThatThrownBy(() -> {
                     while (node.read() != null) {
-                        // The first message is still there.
+                        // Drain the buffered first message.
                     }
                 })
                 .hasMessageContaining("the caller disconnected");
@@ -160,7 +160,7 @@ class NodeCallBrokerTest {
         fetch(waiting.next().getId());
         var call = caller.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
 
-        // No heartbeats come.
+        // The node sends no heartbeats.
         assertThatThrownBy(call::read).hasMessageContaining("the node is down (heartbeat failure)");
     }
 

@@ -91,7 +91,7 @@ public final class AgentCore {
                 new VolumeOperationRunner(volumeOperator, this::connectBulk, ports.serial(), ports.ticker());
     }
 
-    /** Connects to a certain manager, on any thread. */
+    /** Opens a bulk data connection to the given manager. Thread-safe. */
     private ManagerTransport.Connection connectBulk(String managerId) throws IOException {
         Peer own = localManager.peer();
         ManagerTransport.Connection local =

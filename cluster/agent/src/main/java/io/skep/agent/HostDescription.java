@@ -30,7 +30,7 @@ public record HostDescription(
         List<GenericResource> genericResources,
         List<PluginDescription> drivers)
         implements Supplier<NodeDescription> {
-    /** Engine label by which managers know a node of Skep; its value is the version. */
+    /** The engine label that identifies a Skep node to managers. Its value is the Skep version. */
     public static final String LABEL_VERSION = "io.skep.version";
 
     private static final long NANO_CPUS = 1_000_000_000L;
@@ -80,7 +80,7 @@ public record HostDescription(
         };
     }
 
-    /** A 32-bit JVM does not say which ARM it runs on; the kernel does. */
+    /** Reads the ARM variant from the kernel, because a 32-bit JVM does not report it. */
     private static String armVariant() {
         try (var lines = Files.lines(Path.of("/proc/cpuinfo"))) {
             return lines.filter(line -> line.startsWith("CPU architecture"))

@@ -161,7 +161,7 @@ class AgentCoreTest {
         manager.unreachable(true);
         agent.start();
         time.advance(Duration.ofMinutes(5));
-        // The mean of a delay below 8 s is 4 s.
+        // Delays are random up to 8 s, so they average 4 s.
         assertThat(manager.opened()).hasSizeBetween(50, 110);
         manager.unreachable(false);
         for (int i = 0; i < 80 && manager.openConnections() == 0; i++) {

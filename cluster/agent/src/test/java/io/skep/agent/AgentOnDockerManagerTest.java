@@ -251,7 +251,7 @@ class AgentOnDockerManagerTest {
                 .credentials();
         assertThat(credentials.identity().isManager()).isTrue();
         assertThat(enrolment().acceptsManagers(manager.address(), credentials)).isFalse();
-        // A node that never shows a certificate of the new root would hold up another test's rotation.
+        // A node that never presents a certificate from the new root would block another test's CA rotation.
         manager.docker("node", "rm", "--force", credentials.identity().nodeId());
     }
 
@@ -280,7 +280,7 @@ class AgentOnDockerManagerTest {
         return TrustRoot.parse(ByteString.copyFromUtf8(manager.docker("swarm", "ca") + "\n"));
     }
 
-    /** Asks until a task of the service is rejected; each question takes the CLI a while. */
+    /** Polls until a task of the service is rejected. The CLI is slow enough to need no delay. */
     private static String awaitRejection(String service) throws Exception {
         String tasks;
         do {
@@ -289,7 +289,7 @@ class AgentOnDockerManagerTest {
         return tasks;
     }
 
-    /** Asks until that many tasks are said to run. */
+    /** Polls until the service shows this replica count. */
     private static void awaitReplicas(String service, String replicas) throws Exception {
         String shown;
         do {

@@ -26,17 +26,17 @@ public abstract class BaseTestExecutor implements TaskExecutor {
 
     @Override
     public void configureNode(NodeAddresses addresses, NetworkAttacher places, ManagerConnector managers) {
-        // Nobody reaches a fake.
+        // A fake needs no address.
     }
 
     @Override
     public void setNetworkConfig(ClusterNetworkConfig networking) {
-        // A fake is in no network.
+        // A fake joins no network.
     }
 
     @Override
     public void removeAll() {
-        // Nothing of a fake is left.
+        // A fake has nothing to clean up.
     }
 
     @Override

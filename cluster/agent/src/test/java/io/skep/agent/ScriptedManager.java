@@ -126,7 +126,7 @@ final class ScriptedManager implements ManagerTransport {
             time.settle();
         }
 
-        /** Sends the one answer of a call. */
+        /** Sends a unary response and closes the call. */
         void answer(Object message) {
             send(message);
             end(Status.OK);

@@ -44,7 +44,7 @@ public final class VirtualTime implements InstantSource {
         return START.plusNanos(nanos);
     }
 
-    /** Runs all that is due until then, at its time. */
+    /** Advances the clock, running each step at its scheduled time. */
     public void advance(Duration duration) {
         long end = nanos + duration.toNanos();
         while (!steps.isEmpty() && steps.peek().atNanos <= end) {
@@ -56,12 +56,12 @@ public final class VirtualTime implements InstantSource {
         nanos = end;
     }
 
-    /** Runs all that is due now. */
+    /** Runs all steps that are due now. */
     public void settle() {
         advance(Duration.ZERO);
     }
 
-    /** Lets something happen in the world, whichever processes run. */
+    /** Schedules an external event, which belongs to no process. */
     public void after(Duration delay, Runnable effect) {
         steps.add(new Step<>(Executors.callable(effect), nanos + delay.toNanos(), stepCount++));
     }
@@ -86,7 +86,7 @@ public final class VirtualTime implements InstantSource {
             return step;
         }
 
-        /** Returns how many steps of this process wait for their time. */
+        /** Returns the number of pending steps of this process. */
         public int waiting() {
             given.removeIf(Step::isDone);
             return given.size();

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class CertificateRenewer {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewer.class);
 
-    /** Timers do not follow a clock that is set, so it is read this often. */
+    /** How often the wall clock is polled, because timers do not notice clock changes. */
     private static final Duration CLOCK_CHECK = Duration.ofSeconds(2);
 
     private static final Duration CLOCK_STEP = Duration.ofMinutes(1);

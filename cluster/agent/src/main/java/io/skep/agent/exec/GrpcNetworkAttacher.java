@@ -78,7 +78,7 @@ public final class GrpcNetworkAttacher implements NetworkAttacher {
                 failure = said == null ? e.getStatus().getCode().toString() : said;
                 switch (e.getStatus().getCode()) {
                     case UNAVAILABLE, DEADLINE_EXCEEDED, UNKNOWN -> {
-                        // Another one may answer.
+                        // Try another manager.
                     }
                     case RESOURCE_EXHAUSTED -> {
                         // A recently removed container may still hold the last free address.

@@ -2,16 +2,16 @@ package io.skep.agent.exec;
 
 import io.skep.wire.Task;
 
-/** What a node knows about its tasks while its container runtime does not work, and so reports no exits. */
+/** A view of the tasks during a container runtime outage, when no exits are reported. */
 public interface RuntimeOutage {
-    /** Returns what is wrong, for the status of a task. */
+    /** Returns the cause of the outage, for task statuses. */
     String reason();
 
     /**
-     * Gives up a task if it has no process and no start is under way. Its container is then never started.
+     * Abandons a task if it has no process and is not being started. Its container is then never started.
      *
-     * @param task with its status on this node
-     * @return false if the task runs, or may
+     * @param task the task with its local status
+     * @return false if the task is or may be running
      */
     boolean abandon(Task task);
 }

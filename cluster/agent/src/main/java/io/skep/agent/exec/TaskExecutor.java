@@ -73,7 +73,7 @@ public interface TaskExecutor {
         return CompletableFuture.completedFuture(taskIds);
     }
 
-    /** Returns what runs the operations on this node's volumes. */
+    /** Returns the operator for this node's volumes. */
     default VolumeOperator volumeOperator() {
         return VolumeOperator.NONE;
     }

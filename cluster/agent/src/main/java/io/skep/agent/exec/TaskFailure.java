@@ -51,7 +51,7 @@ public final class TaskFailure extends Exception {
         return new TaskFailure("stopped because the host shut down", Kind.HOST_SHUTDOWN);
     }
 
-    /** The node stopped the task for a cause outside of it. Like {@link #hostShutdown}, that is not a failure. */
+    /** The node stopped the task for an external reason. As with {@link #hostShutdown}, the task has not failed. */
     public static TaskFailure shutDown(String reason) {
         return new TaskFailure(reason, Kind.HOST_SHUTDOWN);
     }

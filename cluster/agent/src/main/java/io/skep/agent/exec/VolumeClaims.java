@@ -9,7 +9,7 @@ import java.util.List;
 public final class VolumeClaims {
     private VolumeClaims() {}
 
-    /** Returns a task's claims on a generation of a pinned volume. The source of a bind has no such mark. */
+    /** Returns a task's claims on a generation of a pinned volume. Bind mounts have no generation and are excluded. */
     public static List<VolumeClaim> pinned(Task task) {
         return task.getVolumeClaimsCount() == 0
                 ? List.of()

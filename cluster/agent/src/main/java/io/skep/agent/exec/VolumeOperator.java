@@ -48,8 +48,8 @@ public interface VolumeOperator {
         /**
          * Sends a report, with retries, unless a later one replaces it first. Its IDs need not be set.
          *
-         * @return completes when this report or a later one is committed, or the operation is no longer assigned;
-         *     without waiting for that if the state is RUNNING. True if the leader has then confirmed the operation.
+         * @return completes when this report or a later one is committed or the operation is unassigned, but does not
+         *     wait for a RUNNING report; true if the leader has confirmed the operation
          */
         CompletableFuture<Boolean> report(VolumeReport report);
 

@@ -154,9 +154,9 @@ public final class AgentSession {
     }
 
     /**
-     * Asks the manager to accept this node.
+     * Registers this node with the manager.
      *
-     * @param resume the id of the session before, or empty
+     * @param resume the ID of the previous session, or empty
      */
     public void open(NodeDescription description, List<VolumeMark> volumeMarks, String resume) {
         InboundStream<SessionRequest, SessionMessage> opened =
@@ -378,7 +378,7 @@ public final class AgentSession {
         String description = ended.status().getDescription();
         String reason = description == null ? String.valueOf(ended.status().getCode()) : description;
         Throwable cause = ended.status().getCause();
-        // Netty wraps a failure to connect around one without a message.
+        // Netty's connect exception wraps a cause that has no message.
         while (cause != null && cause.getCause() != null && cause.getCause().getMessage() != null) {
             cause = cause.getCause();
         }
@@ -485,7 +485,7 @@ public final class AgentSession {
 
         @Override
         public void onCompleted() {
-            // The answer has come before.
+            // The response was handled in onNext.
         }
     }
 }

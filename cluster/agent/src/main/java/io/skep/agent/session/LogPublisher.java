@@ -96,7 +96,7 @@ final class LogPublisher implements TaskLogSink, ClientResponseObserver<PublishL
 
     @Override
     public void onNext(PublishLogsResponse value) {
-        // Carries nothing.
+        // The response is empty.
     }
 
     @Override

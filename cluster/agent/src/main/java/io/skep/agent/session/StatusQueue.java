@@ -64,7 +64,7 @@ public final class StatusQueue {
         return batch;
     }
 
-    /** Drops all that is known of a task that is no longer assigned. */
+    /** Discards the statuses of a task that is no longer assigned. */
     void untrack(String taskId) {
         expected.remove(taskId);
         known.remove(taskId);

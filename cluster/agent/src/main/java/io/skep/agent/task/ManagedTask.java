@@ -153,7 +153,7 @@ final class ManagedTask {
         reconcile();
     }
 
-    /** The task is assigned no longer. */
+    /** Starts removing the task, which is no longer assigned. */
     void remove() {
         if (unassigned) {
             return;

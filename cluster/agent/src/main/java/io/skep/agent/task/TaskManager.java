@@ -58,9 +58,9 @@ public final class TaskManager implements TaskRunner {
     private @Nullable ScheduledExecutorService serial;
 
     /**
-     * Prepares to run tasks; nothing happens before {@link #start}.
+     * Creates a task manager that is idle until {@link #start}.
      *
-     * @param clock tells the times in statuses
+     * @param clock provides status timestamps
      */
     public TaskManager(TaskExecutor executor, TaskStore store, InstantSource clock) {
         this.executor = executor;
@@ -81,7 +81,7 @@ public final class TaskManager implements TaskRunner {
         this.serial = serial;
         ClusterNetworkConfig networking = store.networkConfig();
         if (networking != null) {
-            // It is synced to disk in the first session, so this node may have had tasks.
+            // The configuration is synced to disk in the first session, so this node may have had tasks.
             recovery.begin();
             executor.setNetworkConfig(networking);
         }
@@ -233,7 +233,7 @@ public final class TaskManager implements TaskRunner {
         return null;
     }
 
-    /** A secret of a driver may have a copy for this task alone. */
+    /** A secret from a secret driver may have a task-specific copy. */
     private boolean lacksSecret(String secretId, Task task) {
         return !secretIds.contains(secretId) && !secretIds.contains(secretId + "." + task.getId());
     }

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out, after a restart, which tasks still run. Until a task's failure is reported, managers have it as running,
- * and they must not start its dependents for that.
+ * Determines which tasks are still running after a restart. Managers consider a task running until its failure is
+ * reported, and must not start its dependents on that basis.
  *
- * <p>The stored tasks do not suffice, because a power cut loses the latest ones. So recovery lasts until the containers
- * of the first complete assignment have been checked. Confined to the serial executor.
+ * <p>The stored tasks do not suffice, because a power loss drops the latest ones. Recovery therefore lasts until the
+ * containers of the first complete assignment have been checked. Confined to the serial executor.
  */
 final class TaskRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(TaskRecovery.class);
@@ -27,7 +27,7 @@ final class TaskRecovery {
     private final Executor serial;
     private final BiConsumer<Runnable, Duration> timer;
     private final Set<String> unconfirmed = new LinkedHashSet<>();
-    /** Until the first complete assignment; later tasks are started by this daemon. */
+    /** True until the first complete assignment; later tasks are started by this daemon. */
     private boolean collecting;
 
     private boolean recovering;
@@ -48,7 +48,7 @@ final class TaskRecovery {
         onChange = listener;
     }
 
-    /** Notes a task as it is stored, or as the managers have it. */
+    /** Marks a stored or assigned task as unconfirmed if its state is STARTING or RUNNING. */
     void note(Task task) {
         TaskState state = task.getStatus().getState();
         if (collecting && (state == TaskState.STARTING || state == TaskState.RUNNING)) {
@@ -63,7 +63,7 @@ final class TaskRecovery {
         }
     }
 
-    /** A task that had not got its container before the restart may get it now. */
+    /** Checks again, because a task that had no container before the restart may have one now. */
     void onStarted(String taskId) {
         if (!collecting && unconfirmed.contains(taskId)) {
             confirm();

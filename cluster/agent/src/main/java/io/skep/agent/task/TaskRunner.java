@@ -30,12 +30,12 @@ public interface TaskRunner {
         // There are no stored tasks.
     }
 
-    /** Adds the tasks that managers may have as running although their containers did not survive a restart. */
+    /** Adds the tasks that managers may consider running although their containers did not survive a restart. */
     default void describeRecovery(NodeDescription.Builder description) {
         // There are no stored tasks.
     }
 
-    /** Sets what is called when {@link #describeRecovery} may have a new result. */
+    /** Sets the listener that is called when the result of {@link #describeRecovery} may have changed. */
     default void setRecoveryListener(Runnable listener) {
         // There are no stored tasks.
     }
@@ -48,7 +48,7 @@ public interface TaskRunner {
         // A runner without containers joins no network.
     }
 
-    /** Returns what runs the operations on this node's volumes. Called once. */
+    /** Returns the operator for this node's volumes. Called once. */
     default VolumeOperator volumeOperator() {
         return VolumeOperator.NONE;
     }
@@ -66,7 +66,7 @@ public interface TaskRunner {
      * @return cancels the read; may be called at any time on the serial executor
      */
     default Runnable logs(LogSelector selector, LogSubscriptionOptions options, TaskLogSink sink) {
-        // Without the end a reader of logs would wait for ever.
+        // Otherwise the subscriber would wait forever.
         sink.onEnd();
         return () -> {};
     }

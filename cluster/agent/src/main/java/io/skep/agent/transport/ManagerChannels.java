@@ -38,10 +38,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * <p>Responses arrive on the network thread, so asynchronous callers must hand them off immediately.
  */
 public final class ManagerChannels {
-    /** Tells a manager that the node is one of Skep, and which version. */
+    /** The header that identifies a Skep node. Its value is the Skep version. */
     static final Metadata.Key<String> SKEP_NODE = Metadata.Key.of("skep-node", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Tells a manager why the node takes no tasks; absent from nodes that do. */
+    /** The header with the reason why the node cannot run tasks; absent if it can. */
     static final Metadata.Key<String> SKEP_WITHOUT_EXECUTOR =
             Metadata.Key.of("skep-without-executor", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -67,7 +67,7 @@ public final class ManagerChannels {
         }
     }
 
-    /** The time of the manager that answered last on one of these channels. */
+    /** Returns the clock of the manager that responded last on any of these channels. */
     public PeerClock managerClock() {
         return managerClock;
     }

@@ -24,7 +24,7 @@ public interface ManagerTransport {
     interface Connection {
         Channel channel();
 
-        /** Ends all calls at once; never blocks. */
+        /** Cancels all calls immediately; never blocks. */
         void close();
 
         /** Wraps a channel, which is shut down on close. */

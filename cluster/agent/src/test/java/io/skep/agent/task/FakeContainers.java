@@ -86,12 +86,12 @@ final class FakeContainers {
         return container;
     }
 
-    /** Returns what was asked of controllers, as "operation task". */
+    /** Returns the controller calls so far, each as "operation task". */
     List<String> calls() {
         return calls;
     }
 
-    /** A container ends by itself. */
+    /** Simulates the exit of a container. */
     void exit(String taskId, int code) {
         Container container = containers.get(taskId);
         if (container != null && container.running) {
@@ -99,7 +99,7 @@ final class FakeContainers {
         }
     }
 
-    /** Ends the agent of before, whose operations never end any more, and makes the executor of the next. */
+    /** Creates the executor for a restarted agent. The previous agent's operations never complete. */
     TaskExecutor executor() {
         generation++;
         return new FakeExecutor(generation);
@@ -266,7 +266,7 @@ final class FakeContainers {
             calls.add(operation + " " + task.getId());
         }
 
-        /** Does something a while later, or fails. */
+        /** Returns an operation that applies the effect after a delay, or fails. */
         private TaskOperation after(boolean mayBreak, Runnable effect) {
             CompletableFuture<Void> ended = new CompletableFuture<>();
             boolean deaf = happens(faults.ignoresCancel);

@@ -52,7 +52,7 @@ class TaskManagerPropertiesTest {
         house.leavesNothing();
     }
 
-    /** A task whose status was kept as RUNNING is waited for by the next agent, and never started again. */
+    /** A restarted agent waits for a task that is stored as RUNNING, and never starts it again. */
     @Property(tries = 200, seed = "1")
     void aRunningTaskIsNotStartedAgain(@ForAll("events") List<Event> events, @ForAll long seed) {
         TestNode house = new TestNode(seed);
@@ -148,7 +148,7 @@ class TaskManagerPropertiesTest {
                     .noneMatch(call -> call.startsWith("start ") && waitedFor.contains(call.substring(6)));
         }
 
-        /** A new session: everything is told again, and what is not told is not wanted. */
+        /** Sends a complete assignment as in a new session, which removes unlisted tasks. */
         private void list() {
             provide();
             assigned.values().forEach(this::send);

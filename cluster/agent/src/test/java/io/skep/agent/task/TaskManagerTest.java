@@ -250,7 +250,7 @@ class TaskManagerTest {
         while (reported.isEmpty() || reported.getLast().getState() != TaskState.STARTING) {
             time.advance(Duration.ofMillis(1));
         }
-        // The container starts, but the agent ends before it hears of it.
+        // The container starts, but the agent stops before it is notified.
         manager = started();
         time.advance(LONG);
         assertThat(containers.calls()).containsSubsequence("start t", "start t");

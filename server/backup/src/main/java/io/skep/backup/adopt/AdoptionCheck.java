@@ -32,10 +32,10 @@ import java.util.Objects;
 /** Lists what Skep cannot take over from a Docker swarm's state, as seen from one of its managers. */
 public final class AdoptionCheck {
     /**
-     * The manager that is to run Skep.
+     * The manager host that will run Skep.
      *
-     * @param logDrivers those that Skep has
-     * @param managedPlugins the names of the plugins that Docker runs, which stop with it
+     * @param logDrivers the log drivers that Skep supports
+     * @param managedPlugins the names of Docker's managed plugins, which stop when Docker stops
      */
     public record ManagerHost(String nodeId, Path dockerRoot, List<String> logDrivers, List<String> managedPlugins) {}
 

@@ -10,7 +10,7 @@ public record AdoptionFinding(Severity severity, String text) {
     public enum Severity {
         /** The adoption does not start. */
         BLOCKER,
-        /** Something is not taken over. */
+        /** The adoption continues, but omits something. */
         WARNING,
         NOTE;
 

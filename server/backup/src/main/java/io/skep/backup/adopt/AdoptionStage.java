@@ -3,15 +3,15 @@ package io.skep.backup.adopt;
 import java.io.IOException;
 import java.util.Locale;
 
-/** How far the adoption of one manager host has come. The host stores it, so that an interrupted run can go on. */
+/** The progress of one manager host's adoption. The host persists it, so that an interrupted run can resume. */
 public enum AdoptionStage {
-    /** Docker runs, and Skep has nothing of it. */
+    /** Docker is running, and nothing has been copied to Skep. */
     NONE,
-    /** Docker runs, and Skep has its settings and images. */
+    /** Docker is running, and its settings and images have been copied to Skep. */
     PREPARED,
     /** Docker is being stopped or has stopped. Skep has not run, so its copies may be replaced. */
     CONVERTING,
-    /** Skep is the node, and its volumes have the newest data. */
+    /** Skep has replaced Docker on this node, and Skep's volumes have the newest data. */
     CONVERTED,
     /** Skep is being stopped or has stopped, and Docker is to start again. */
     REVERTING;
@@ -19,7 +19,7 @@ public enum AdoptionStage {
     /** The directory on each host with the file {@code stage} and the other records of an adoption. */
     public static final String DIRECTORY = "/var/lib/skep/adoption";
 
-    /** Reads the content of the file, which is empty if there is none. */
+    /** Parses the content of the stage file. Pass an empty string if the file does not exist. */
     public static AdoptionStage parse(String text) throws IOException {
         try {
             return text.isBlank() ? NONE : valueOf(text.strip().toUpperCase(Locale.ROOT));

@@ -89,7 +89,7 @@ final class DockerWal {
         }
     }
 
-    /** Returns 0 at the end, whether that of the file or of its used part. */
+    /** Reads a frame header. Returns 0 at the end of the file or of its written part. */
     private static long header(InputStream in) throws IOException {
         byte[] bytes = in.readNBytes(Long.BYTES);
         return bytes.length < Long.BYTES
@@ -124,7 +124,7 @@ final class DockerWal {
         return false;
     }
 
-    /** An entry replaces those from its index on, which an earlier leader did not commit. */
+    /** Appends an entry. It replaces all entries at or after its index, which an earlier leader did not commit. */
     private void append(DockerRaftEntry entry, Path file) throws IOException {
         long position = entry.getIndex() - snapshotIndex - 1;
         if (position > entries.size()) {

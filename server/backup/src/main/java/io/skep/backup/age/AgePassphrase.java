@@ -64,7 +64,7 @@ public final class AgePassphrase implements AgeRecipient, AgeIdentity {
         if (factor > WORK_FACTOR_MAX) {
             throw new IOException("the scrypt work factor " + factor + " exceeds the limit of " + WORK_FACTOR_MAX);
         }
-        // Running out of heap ends the process, and only two thirds of it hold long-lived objects.
+        // Heap exhaustion terminates the process, and only two thirds of the heap can hold long-lived objects.
         long heapMegabytes = (1L << factor) * 7 / 4 / 1024;
         if (heapMegabytes > Runtime.getRuntime().maxMemory() >> 20) {
             throw new IOException("the passphrase's scrypt work factor " + factor + " needs more memory; set"

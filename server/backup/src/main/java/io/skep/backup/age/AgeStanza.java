@@ -20,7 +20,7 @@ public record AgeStanza(List<String> arguments, ByteString body) {
         return Base64.getEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    /** Decodes base64 in the one spelling that the format allows. */
+    /** Decodes base64, accepting only the canonical encoding that age requires. */
     static byte[] decode(String text) throws IOException {
         byte[] bytes;
         try {

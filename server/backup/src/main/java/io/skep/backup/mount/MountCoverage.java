@@ -69,7 +69,7 @@ public final class MountCoverage {
                 .toList();
     }
 
-    /** Returns the mount targets of those volumes. */
+    /** Returns the mount targets of the anonymous volumes whose data an update discards. */
     public static List<String> discardedTargets(ClusterState state, Service service) {
         return state.tasksOfService(service.getId()).stream()
                 .flatMap(task -> discarded(state, service, task))

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Words the commands that protect the mounts of one service. None of them leaves data behind. */
+/** Builds the suggested commands that protect the mounts of one service. All of them preserve the existing data. */
 final class MountHints {
     static final Hint PER_SLOT = new Hint(
             "give each replica a named volume with {{.Task.Slot}} in its name and the label io.skep.volume=pinned, and"

@@ -6,9 +6,9 @@ import io.skep.wire.Service;
 import java.util.List;
 
 /**
- * What the backups do for one mount of a service.
+ * The backup coverage of one mount of a service.
  *
- * @param source what is mounted, such as "volume data" or "bind /srv/data"
+ * @param source the mount source, such as "volume data" or "bind /srv/data"
  * @param reason explains the protection; may be empty
  * @param hints how to protect an unprotected mount
  */

@@ -75,9 +75,9 @@ public final class Restic implements AutoCloseable {
         environment.put("RESTIC_REPOSITORY", repository.getLocation());
         environment.put("RESTIC_PASSWORD_FILE", write("password", repository.getPassword()));
         environment.put("RESTIC_KEY_HINT", repository.getKeyId());
-        // A restic whose daemon was killed ends at its next progress line, with SIGPIPE.
+        // If the daemon is killed, restic gets SIGPIPE at its next progress line and exits.
         environment.put("RESTIC_PROGRESS_FPS", "2");
-        // Trades CPU for memory, of which small hosts have less.
+        // Uses more CPU to save memory, which is scarcer on small hosts.
         environment.put("GOGC", "30");
         if (!repository.getS3AccessKeyId().isEmpty()) {
             environment.put(
@@ -130,7 +130,7 @@ public final class Restic implements AutoCloseable {
         run(OPEN_TIMEOUT, List.of("init"));
     }
 
-    /** Checks that the repository exists and that the password opens it, whoever has locked it. */
+    /** Checks that the repository exists and that the password opens it. Ignores locks. */
     public void open() throws IOException, InterruptedException {
         run(OPEN_TIMEOUT, List.of("cat", "config", "--no-lock"));
     }
@@ -248,7 +248,7 @@ public final class Restic implements AutoCloseable {
         return restored;
     }
 
-    /** Does the same for a snapshot that may also be of one regular file. */
+    /** Like {@link #restore}, but also accepts a snapshot of a single regular file. */
     public Path restoreEntry(String snapshot, Path target) throws IOException, InterruptedException {
         List<String> arguments =
                 new ArrayList<>(List.of("restore", snapshot, "--verify", "--target", target.toString()));
@@ -262,8 +262,8 @@ public final class Restic implements AutoCloseable {
             if (!e.isLocked()) {
                 throw e;
             }
-            // The lock of a host that was lost while it pruned lasts for 30 minutes. If a prune does run, it can make
-            // the restore fail, but cannot corrupt it.
+            // A host that died during a prune leaves a lock that lasts for 30 minutes. If a prune really is running, it
+            // can make the restore fail, but cannot corrupt it.
             arguments.add("--no-lock");
             run(TRANSFER_TIMEOUT, arguments);
         }
@@ -304,7 +304,7 @@ public final class Restic implements AutoCloseable {
             // The lock is exclusive, and would fail the backups that start meanwhile.
             run(TRANSFER_TIMEOUT, List.of("check", subset, "--no-lock"));
         } catch (ResticException _) {
-            // Without it, a concurrent backup or prune can look like damage.
+            // Repeat with the lock: without it, a concurrent backup or prune can look like corruption.
             run(TRANSFER_TIMEOUT, List.of("check", subset));
         }
     }
@@ -373,7 +373,7 @@ public final class Restic implements AutoCloseable {
     private ResticProcess process() {
         return new ResticProcess(
                 Stream.of(repository.getPassword(), repository.getS3SecretAccessKey(), repository.getS3AccessKeyId())
-                        // A very short one would garble messages that do not contain it at all.
+                        // Redacting a very short secret would also garble unrelated text.
                         .filter(secret -> secret.length() >= 6)
                         .toList());
     }

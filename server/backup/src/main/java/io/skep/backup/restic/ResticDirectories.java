@@ -18,7 +18,7 @@ public record ResticDirectories(Path credentials, Path cache, Path staging) {
                 execRoot.resolve("restic"), dataRoot.resolve("restic/cache"), dataRoot.resolve("restic/staging"));
     }
 
-    /** Deletes what a daemon left behind when it was killed. */
+    /** Deletes the credential and staging files that a killed daemon left behind. */
     public void clean() throws IOException {
         AtomicFiles.deleteTree(credentials);
         AtomicFiles.deleteTree(staging);

@@ -55,7 +55,7 @@ final class ResticErrors {
             kind = Kind.ofLine(line);
         }
         if (Kind.ofLine(line) == Kind.LOCKED) {
-            // Its four lines say it all; those before them are warnings and retries.
+            // The four lines of the lock error are sufficient; earlier lines are warnings and retries.
             lines.clear();
         }
         String text = line;
@@ -77,7 +77,9 @@ final class ResticErrors {
         return onlyVanishedFiles;
     }
 
-    /** The text decides only for a fatal error, because the other errors contain file names. */
+    /**
+     * Builds the exception. Only fatal errors are classified by their text, because other errors contain file names.
+     */
     synchronized ResticException failure(int exitCode) {
         return new ResticException(
                 exitCode == FATAL ? kind : Kind.ofExitCode(exitCode),

@@ -69,7 +69,7 @@ public final class ResticLocation {
         return (location.startsWith("sftp://") ? SFTP_URL : SFTP).matcher(location);
     }
 
-    /** Returns the arguments that tell ssh where an SFTP location is. */
+    /** Returns the ssh arguments for the port, user and host of an SFTP location. */
     static List<String> sshDestination(String location) {
         Matcher parts = sftp(location);
         require(parts.matches(), "not an SFTP location");

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One of Skep's snapshots in a repository.
  *
- * @param clusterId the cluster that made it; restic shows it as the host {@code skep-CLUSTER-ID}
- * @param time by the clock of the node that made it, which may have been wrong
- * @param tag what it contains
+ * @param clusterId the cluster that created it; restic shows it as the host {@code skep-CLUSTER-ID}
+ * @param time the creation time by that node's clock, which may have been wrong
+ * @param tag identifies the content
  * @param generation the volume record and the generation of its data, as {@code UID/NUMBER}; empty if unknown
- * @param number its place in the {@link SnapshotOrder}, or 0
- * @param afterEpochSecond the latest time among the snapshots without a number that existed before it
+ * @param number its sequence number in the {@link SnapshotOrder}, or 0
+ * @param afterEpochSecond the latest time among the unnumbered snapshots that existed before it
  */
 public record ResticSnapshot(
         String id, Instant time, String clusterId, String tag, String generation, long number, long afterEpochSecond) {

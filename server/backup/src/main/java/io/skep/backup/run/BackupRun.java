@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 
 /**
  * One run of backup steps on a manager: the volumes one at a time, then the registry, the shipped files and the state,
- * then retention and the check. A step that fails does not stop the later ones. A volume with a dump command, which may
- * hang, holds up only the last two.
+ * then retention and the check. A failed step does not stop later steps. A volume with a dump command, which may hang,
+ * delays only retention and the check.
  */
 public final class BackupRun {
     private static final Duration DUMP_PATIENCE = Duration.ofSeconds(30);
@@ -37,7 +37,7 @@ public final class BackupRun {
     private final List<Result> results = new ArrayList<>();
     private final List<String> waiting = new ArrayList<>();
 
-    /** The IDs of the jobs that have not ended, by volume. */
+    /** The IDs of the unfinished jobs, by volume name. */
     private final Map<String, String> started = new LinkedHashMap<>();
 
     public BackupRun(BackupCluster cluster, ResticDirectories directories) {
@@ -59,17 +59,17 @@ public final class BackupRun {
         return cancellations(state) != cancellations;
     }
 
-    /** Whether the run has ended at its limit, with volumes left. */
+    /** Whether volumes are still waiting or running and the run was not cancelled, as after reaching the time limit. */
     boolean isUnfinished() {
         return !(waiting.isEmpty() && started.isEmpty()) && !isCancelled(cluster.localState());
     }
 
-    /** Runs steps until they have all ended, or until "skep backup cancel". */
+    /** Runs the steps until all have finished, or until "skep backup cancel". */
     public List<Result> run(List<String> volumes, List<String> kinds) throws InterruptedException {
         return run(volumes, kinds, Duration.ofNanos(Long.MAX_VALUE));
     }
 
-    /** Also stops waiting for slow volumes at a limit. Their backups continue on their nodes. */
+    /** Runs the steps, but stops waiting for slow volumes after a time limit. Their backups continue on their nodes. */
     List<Result> run(List<String> volumes, List<String> kinds, Duration limit) throws InterruptedException {
         CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
         Thread worker = Thread.currentThread();
@@ -91,7 +91,7 @@ public final class BackupRun {
         return List.copyOf(results);
     }
 
-    /** An interrupt ends restic. */
+    /** Interrupts the worker thread when the run is cancelled, which stops restic. */
     private void watch(Thread worker, CompletableFuture<Boolean> interrupted) {
         try {
             while (!isCancelled(cluster.awaitLocalState(this::isCancelled, READ_PERIOD))) {
@@ -100,7 +100,7 @@ public final class BackupRun {
             worker.interrupt();
             interrupted.complete(true);
         } catch (InterruptedException | CommandException _) {
-            // The run has ended, or will with this manager.
+            // The run has finished, or will stop because this manager is stopping.
         } finally {
             interrupted.complete(false);
         }
@@ -115,7 +115,7 @@ public final class BackupRun {
     private void runSteps(List<String> kinds, Duration limit) throws InterruptedException {
         long start = System.nanoTime();
         startVolumes();
-        // The state is always the one whose images and files were saved just before.
+        // These steps share one cluster state, so the saved state matches the saved images and files.
         runHere(kinds.stream().filter(kind -> !LAST.contains(kind)).toList());
         while (isUnfinished() && System.nanoTime() - start < limit.toNanos()) {
             Map<String, String> jobs = Map.copyOf(started);

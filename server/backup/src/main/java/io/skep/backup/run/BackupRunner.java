@@ -48,7 +48,7 @@ public final class BackupRunner {
     private static final Logger LOG = LoggerFactory.getLogger(BackupRunner.class);
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
 
-    /** One per process, as the staging directory is. */
+    /** Static, because the whole process shares one staging directory. */
     private static final ReentrantLock STAGING = new ReentrantLock();
 
     private final BackupCluster cluster;
@@ -79,7 +79,7 @@ public final class BackupRunner {
         return Lookups.requireCluster(state).getBackups().getSettings();
     }
 
-    /** Restores a volume on a node, and returns the ended job. */
+    /** Restores a volume on a node, and returns the finished job. */
     public VolumeJob restoreVolume(String name, String nodeId, ResticSnapshot snapshot) throws InterruptedException {
         UpdateBackups.Builder command = UpdateBackups.newBuilder();
         command.getRestoreVolumeBuilder().setVolume(name).setNodeId(nodeId).setSnapshot(snapshot.id());
@@ -87,7 +87,10 @@ public final class BackupRunner {
         return job(await(state -> hasEnded(state, name, id), Duration.ofNanos(Long.MAX_VALUE)), name, id);
     }
 
-    /** The leader ends every job in time. The occasional read fails if this manager has stopped or is cut off. */
+    /**
+     * Waits for a condition or the time limit. The leader times out every job, and the periodic read throws if this
+     * manager has stopped or is partitioned, so a wait for a job cannot hang.
+     */
     ClusterState await(Predicate<ClusterState> condition, Duration limit) throws InterruptedException {
         long start = System.nanoTime();
         while (true) {
@@ -116,7 +119,7 @@ public final class BackupRunner {
         return volume.getJob();
     }
 
-    /** Runs a step that is not a volume's, and records its result. */
+    /** Runs a step other than a volume backup on this manager, and records its result. */
     Result runHere(String kind, ClusterState state) throws InterruptedException {
         BackupSettings settings = settings(state);
         String clusterId = Lookups.requireCluster(state).getId();
@@ -171,7 +174,10 @@ public final class BackupRunner {
         });
     }
 
-    /** A lost tree that a deploy cannot upload again, such as an earlier version, must not fail every backup. */
+    /**
+     * Backs up the file trees. A missing tree is an error only if it is still required: a deploy cannot upload an
+     * earlier version again, so its loss would fail every backup.
+     */
     private String backUpFiles(Restic restic, ClusterState state, String clusterId)
             throws IOException, InterruptedException {
         return withStaging(staging -> {
@@ -262,7 +268,7 @@ public final class BackupRunner {
                                 + "; see \"skep backup ls\""));
     }
 
-    /** Describes the snapshots of one cluster, oldest first, as a choice. */
+    /** Formats the {@code --cluster} option that selects these snapshots, which are of one cluster and oldest first. */
     static String clusterOption(List<ResticSnapshot> snapshots) {
         return "--cluster " + snapshots.getLast().clusterId() + " (latest "
                 + snapshots.getLast().time().truncatedTo(ChronoUnit.SECONDS) + ", oldest "

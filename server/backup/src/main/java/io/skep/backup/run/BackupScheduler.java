@@ -42,7 +42,7 @@ public final class BackupScheduler implements AutoCloseable {
     }
 
     /**
-     * Updates the conditions, and starts what is due. Does not block.
+     * Updates the node conditions, and starts the steps that are due. Does not block.
      *
      * @param leader null unless this node is the leader
      */

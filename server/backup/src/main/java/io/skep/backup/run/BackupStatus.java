@@ -116,7 +116,7 @@ public final class BackupStatus {
         return steps.stream().map(Step::volume).filter(name -> !name.isEmpty()).toList();
     }
 
-    /** Returns the kinds of the other steps. */
+    /** Returns the kinds of the steps that are not volume backups. */
     public static List<String> kinds(List<Step> steps) {
         return steps.stream()
                 .map(Step::kind)
@@ -128,7 +128,10 @@ public final class BackupStatus {
         return settings.hasCheckIntervalSeconds() ? settings.getCheckIntervalSeconds() : CHECK_INTERVAL_SECONDS_DEFAULT;
     }
 
-    /** Returns the steps of a scheduled run or, in between, those to repeat. A check reads too much for the latter. */
+    /**
+     * Returns the steps of a scheduled run or, between runs, the failed steps to retry. A failed repository check waits
+     * for the next scheduled run, because it reads too much data.
+     */
     List<Step> dueSteps(boolean complete) {
         return steps().stream()
                 .filter(step -> step.kind().equals(CHECK) ? complete && isDue(step) : complete || step.failed())
@@ -138,7 +141,7 @@ public final class BackupStatus {
     private boolean isDue(Step check) {
         long interval = checkIntervalSeconds(backups.getSettings());
         Instant success = check.lastSuccess();
-        // The nearest run counts, because a check ends later than its run starts.
+        // Round to the nearest run, because a check's success is recorded some time after its run started.
         long slack = backups.getSettings().getIntervalSeconds() / 2;
         return interval > 0
                 && (check.failed()
@@ -161,7 +164,7 @@ public final class BackupStatus {
     private Step step(String kind) {
         BackupOutcome outcome = backups.getStepsOrDefault(kind, BackupOutcome.getDefaultInstance());
         Instant success = outcome.hasSucceededAt() ? Times.of(outcome.getSucceededAt()) : null;
-        // A cluster that has just got its first image or file tree, or a version with checks, has missed no run.
+        // A step that is new, because of the first image or file tree or an upgrade that added checks, is not overdue.
         Instant last = success != null
                 ? success
                 : kind.equals(ResticSnapshot.STATE) ? Instant.EPOCH : Times.of(backups.getLastRun());
@@ -182,7 +185,10 @@ public final class BackupStatus {
                         Instant.ofEpochSecond(start + interval + extraSeconds).plus(margin()));
     }
 
-    /** Returns a condition for each step that failed or is overdue. Everybody who sees the volume may read it. */
+    /**
+     * Returns a condition for each failed or overdue step. Dump output is omitted, because every user who can see the
+     * volume can read the condition.
+     */
     public List<NodeCondition> conditions() {
         return steps().stream()
                 .filter(step -> step.failed() || step.overdue())

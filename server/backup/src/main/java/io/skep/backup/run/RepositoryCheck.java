@@ -34,7 +34,7 @@ public final class RepositoryCheck {
         return Math.floorMod(outcome.getSuccesses(), PARTS) + 1;
     }
 
-    /** Returns the ID of the state snapshot that it has opened. */
+    /** Runs the check, and returns the ID of the state snapshot that it verified. */
     static String run(Restic restic, ClusterState state) throws IOException, InterruptedException {
         Cluster cluster = Lookups.requireCluster(state);
         List<ResticSnapshot> own = restic.snapshots().stream()

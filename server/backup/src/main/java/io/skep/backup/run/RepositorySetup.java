@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The uses of a repository that take the administrator's password: preparing it, and reading a cluster's state. */
+/** Repository operations that need the administrator's password: preparing it, and reading a cluster's state. */
 public final class RepositorySetup {
     private static final int NODE_PASSWORD_BYTES = 32;
 
@@ -34,9 +34,9 @@ public final class RepositorySetup {
     }
 
     /**
-     * Opens a repository, or creates it, and makes sure that it has a restic key for the nodes.
+     * Opens or creates a repository, and ensures that it has a restic key for the nodes.
      *
-     * @param before the repository with the nodes' key so far, or an empty one
+     * @param before the previously configured repository, with the nodes' key; empty if there was none
      */
     public Prepared prepare(BackupRepository repository, BackupRepository before)
             throws IOException, InterruptedException {

@@ -13,9 +13,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Chooses the snapshots to remove. Unlike restic's own policy, it follows the order in which they were made, so a wrong
- * time takes up one day, week and month at most. It keeps the last snapshot of each generation of a volume, which may
- * be the only copy of that data.
+ * Selects the snapshots to remove. Unlike restic's own policy, it follows creation order, so a snapshot with a wrong
+ * timestamp uses at most one daily, weekly and monthly slot. It keeps the last snapshot of each generation of a volume,
+ * which may be the only copy of that data.
  */
 final class Retention {
     private Retention() {}

@@ -76,7 +76,7 @@ public final class LocalBackups {
                                 file, TIME.parse(name.group(1), Instant::from), Long.parseLong(name.group(2))));
                     }
                 } catch (DateTimeParseException _) {
-                    // Somebody else's file.
+                    // Not a backup file: its name has an invalid date.
                 }
             }
         }
@@ -84,7 +84,7 @@ public final class LocalBackups {
         return entries;
     }
 
-    /** Whether the state has changed since the newest backup, and that is older than the interval. */
+    /** Whether there is no backup, or the newest one is of another state version and older than the interval. */
     public boolean isDue(long version, Duration interval, Instant now) throws IOException {
         List<Entry> entries = list();
         return entries.isEmpty()
@@ -112,9 +112,9 @@ public final class LocalBackups {
     }
 
     /**
-     * Re-encrypts the backups when autolock is enabled, disabled or gets a new key. Can be repeated after a crash.
+     * Re-encrypts the backups when autolock is enabled, disabled or gets a new key. Safe to repeat after a crash.
      *
-     * @param from the unlock key so far, or null
+     * @param from the previous unlock key, or null
      * @param to the new unlock key, or null
      */
     public void changeKey(@Nullable UnlockKey from, @Nullable UnlockKey to) throws IOException {
@@ -131,7 +131,7 @@ public final class LocalBackups {
             try {
                 content = new AgeFile(file).decrypt(identities);
             } catch (IOException _) {
-                // It restores nothing, and the former key may still decrypt a part of it.
+                // A corrupt backup cannot be restored, and the previous key may still decrypt part of it.
                 Files.delete(entry.file());
                 continue;
             }

@@ -21,7 +21,7 @@ import java.time.Instant;
 
 /** Turns the state in a backup into the state that a new manager starts with. */
 public final class RestoredCluster {
-    /** More transactions than a leader commits in one second. */
+    /** An upper bound on the transactions that a leader commits per second. */
     private static final long VERSIONS_PER_SECOND = 10_000;
 
     private static final Duration CLOCK_ERROR = Duration.ofHours(1);
@@ -56,7 +56,7 @@ public final class RestoredCluster {
         for (Node node : backup.state().nodes().values()) {
             Node.Builder worker = node.toBuilder().setRole(NodeRole.WORKER).clearManagerStatus();
             worker.getSpecBuilder().setDesiredRole(NodeRole.WORKER);
-            // Conditions describe a time that is over; a node that reconnects reports its own again.
+            // The conditions in the backup are stale; a node reports its current ones when it reconnects.
             if (node.hasDescription()) {
                 worker.getDescriptionBuilder().clearConditions();
             }

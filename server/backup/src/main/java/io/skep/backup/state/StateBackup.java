@@ -36,7 +36,7 @@ public record StateBackup(BackupHeader header, ClusterState state) {
     private static final String NAME = "skep-backup/";
     private static final String FIRST_LINE = NAME + "1\n";
 
-    /** Describes a state that a manager has just read. */
+    /** Creates a backup of a state that a manager has just read. */
     public static StateBackup of(ClusterState state, String managerId, boolean withQuorum, Instant now) {
         return new StateBackup(
                 BackupHeader.newBuilder()
@@ -109,7 +109,7 @@ public record StateBackup(BackupHeader header, ClusterState state) {
         }
     }
 
-    /** Without the state, which holds secrets. */
+    /** Omits the state, which contains secrets. */
     @Override
     public String toString() {
         return "StateBackup[" + createdAt() + "]";

@@ -144,7 +144,7 @@ final class ResticTest {
                 .forNodes();
     }
 
-    /** The cause also tells a file that vanished just before it was opened from one that is missing in the backup. */
+    /** The cause also distinguishes a file that was deleted just before restic opened it from an unreadable one. */
     @Test
     @Tag("privileged")
     void aFileThatCannotBeOpenedFailsTheBackupWithTheCause() throws Exception {

@@ -438,7 +438,7 @@ enum ConfigKey {
 
     final String flag;
     final Type type;
-    /** Stands for the value in the help; empty for a boolean. */
+    /** The name of the value in the help text; empty for a boolean. */
     final String placeholder;
 
     final String description;
@@ -452,7 +452,7 @@ enum ConfigKey {
         this.description = description;
     }
 
-    /** Whether values from several places add up instead of replacing each other. */
+    /** Whether values from several sources are merged instead of overriding each other. */
     boolean isList() {
         return type != Type.BUILDER && type != Type.STRING && type != Type.BOOLEAN && type != Type.INTEGER;
     }

@@ -75,11 +75,11 @@ public record Configuration(
 
     /** The TLS mode of {@code tcp://} listeners. */
     public enum TlsMode {
-        /** No TLS: whoever connects has full control. */
+        /** No TLS: every client that can connect has full control. */
         OFF,
-        /** The server proves who it is, clients do not. */
+        /** Only the server presents a certificate. */
         SERVER,
-        /** Both do. */
+        /** Both the server and the client present certificates. */
         MUTUAL
     }
 

@@ -15,7 +15,7 @@ public final class ConfigurationException extends RuntimeException {
         this.key = key;
     }
 
-    /** Keeps a quoted value from breaking the line or playing with the terminal. */
+    /** Escapes control characters, so that a quoted value cannot inject line breaks or terminal sequences. */
     private static String printable(String message) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < message.length(); i++) {
@@ -29,12 +29,12 @@ public final class ConfigurationException extends RuntimeException {
         return new ConfigurationException(printable(message), false, null);
     }
 
-    /** Makes one for the value of one key. */
+    /** Creates an exception for an invalid value of one key. */
     static ConfigurationException value(ConfigKey key, String message) {
         return new ConfigurationException(printable(message), false, key);
     }
 
-    /** Puts several together. */
+    /** Combines several errors, one per line. */
     static ConfigurationException all(List<ConfigurationException> mistakes) {
         return new ConfigurationException(
                 mistakes.stream().map(Throwable::getMessage).collect(Collectors.joining("\n")), false, null);
@@ -44,13 +44,13 @@ public final class ConfigurationException extends RuntimeException {
         return new ConfigurationException(printable(message), true, null);
     }
 
-    /** Returns the key whose value is at fault, null when it is not that of one key. */
+    /** Returns the key with the invalid value, or null if the error is not about a single key. */
     @Nullable
     ConfigKey key() {
         return key;
     }
 
-    /** Whether the command line itself is at fault, rather than a value: the exit code tells them apart. */
+    /** Whether this is a command line usage error rather than an invalid value. The two have different exit codes. */
     public boolean isUsage() {
         return usage;
     }

@@ -28,12 +28,12 @@ import java.util.stream.Stream;
  * documented example relies on that.
  */
 final class ConfigurationFile {
-    /** More than any real file has; whoever points {@code --config-file} at something else learns so at once. */
+    /** Larger than any real configuration, so that {@code --config-file} with the wrong file fails quickly. */
     private static final int MAXIMUM_BYTES = 1024 * 1024;
 
-    /** Holds keys that may as well stand outside it. */
+    /** A nested object whose keys are also accepted at the top level. */
     private static final String GROUP = "proxies";
-    /** Has one element of a list without brackets. */
+    /** The singular form of {@code host-gateway-ips}, which takes one string instead of an array. */
     private static final String SINGLE = "host-gateway-ip";
 
     private static final Map<String, ConfigKey> KEYS = new HashMap<>();
@@ -53,7 +53,7 @@ final class ConfigurationFile {
         this.path = path;
     }
 
-    /** Reads a file that must be there. */
+    /** Reads a configuration file, which must exist. */
     static ConfigurationFile read(Path path) {
         byte[] bytes;
         try (InputStream in = Files.newInputStream(path)) {
@@ -117,7 +117,7 @@ final class ConfigurationFile {
         return settings;
     }
 
-    /** Returns what was accepted and changes nothing. */
+    /** Returns the dockerd settings that were accepted but have no effect. */
     List<IgnoredSetting> ignored() {
         return passed;
     }
@@ -193,7 +193,9 @@ final class ConfigurationFile {
         }
     }
 
-    /** Takes a key of dockerd that Skep has not, if it changes nothing. */
+    /**
+     * Handles a key that Skep does not have: accepts a dockerd key with a harmless value, and rejects anything else.
+     */
     private void ignore(ConfigJson.Member member) {
         String name = member.name();
         DockerdOnlyOption foreign = DockerdOnlyOption.byKey(name);
@@ -235,10 +237,7 @@ final class ConfigurationFile {
                 before + option.name() + "=" + text(key, option.value(), "the option \"" + option.name() + "\""));
     }
 
-    /**
-     * Returns the limits as the flag has them. The case of their names does not matter, and the name within says
-     * nothing.
-     */
+    /** Converts a ulimit to the flag syntax, SOFT:HARD. Field names are case-insensitive, and "Name" is ignored. */
     private String ulimit(ConfigKey key, ConfigJson.Member limit) {
         Map<String, String> parts = new HashMap<>(Map.of("soft", "0", "hard", "0"));
         for (ConfigJson.Member part : members(key, limit.value())) {
@@ -261,7 +260,7 @@ final class ConfigurationFile {
         throw wrongType(key, value);
     }
 
-    /** Turns {@code {"base": "10.0.0.0/8", "size": 24}} into the form that the flag has. */
+    /** Converts {@code {"base": "10.0.0.0/8", "size": 24}} to the flag syntax. */
     private String pool(ConfigKey key, ConfigJson element) {
         if (!(element instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> members))) {
             throw error(
@@ -326,7 +325,7 @@ final class ConfigurationFile {
         }
     }
 
-    /** Returns the program with its arguments; what else is there, dockerd passes over, too. */
+    /** Returns the runtime's path and arguments. Unknown fields are ignored, as in dockerd. */
     private String runtime(ConfigJson.Member runtime) {
         if (!(runtime.value() instanceof ConfigJson.Members(Position _, List<ConfigJson.Member> members))) {
             throw error(

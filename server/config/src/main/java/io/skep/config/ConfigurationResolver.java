@@ -60,7 +60,7 @@ final class ConfigurationResolver {
     /** A scheme before a registry name, which is ignored. */
     private static final Pattern INSECURE_SCHEME = Pattern.compile("(?i)^https?://([^/]+)/?$");
 
-    /** Keys whose values are checked against each other: when one is wrong, nothing is said of the others. */
+    /** Groups of keys that are validated against each other. Only the first error of a group is reported. */
     private static final List<Set<ConfigKey>> TOGETHER = List.of(
             Set.of(
                     ConfigKey.BRIDGE,
@@ -96,9 +96,9 @@ final class ConfigurationResolver {
     }
 
     /**
-     * Reads all settings.
+     * Resolves all settings.
      *
-     * @throws ConfigurationException for all values that cannot be taken
+     * @throws ConfigurationException listing every invalid value
      */
     static Resolved resolved(
             Map<ConfigKey, List<RawSetting>> file,
@@ -135,7 +135,7 @@ final class ConfigurationResolver {
         }
     }
 
-    /** Returns what is in effect for each key; complete after {@link #resolve()}. */
+    /** Returns the effective values of each key; complete after {@link #resolve()}. */
     Map<ConfigKey, List<Row>> rows() {
         return rows;
     }
@@ -189,7 +189,7 @@ final class ConfigurationResolver {
         });
     }
 
-    /** As with dockerd, to mention {@code tlsverify} at all, even as false, asks for TLS. */
+    /** As in dockerd, setting {@code tlsverify} enables TLS, even if its value is false. */
     private Configuration.Tls tls() {
         String environment = surroundings.variables().getOrDefault("DOCKER_TLS_VERIFY", "");
         RawSetting verify = environment.isEmpty()
@@ -323,7 +323,7 @@ final class ConfigurationResolver {
         return text;
     }
 
-    /** Reads the name of a domain, which people write with a dot at either end too. */
+    /** Parses a domain name, ignoring a leading or trailing dot. */
     private static String domain(String text) {
         String bare = text.strip().replaceAll("^[*]?[.]|[.]$", "");
         String domain;
@@ -499,7 +499,7 @@ final class ConfigurationResolver {
                 address(ConfigKey.IP));
     }
 
-    /** Takes a key that has one value only: without the rules, containers would reach nobody. */
+    /** Rejects false for a firewall key: without firewall rules, containers would have no connectivity. */
     private void alwaysTrue(ConfigKey key) {
         RawSetting setting = single(key, "true", DEFAULT);
         if (!bool(key, setting)) {
@@ -516,7 +516,9 @@ final class ConfigurationResolver {
         return address.text().isEmpty() ? "" : convert(key, address, text -> Subnet.text(ipAddress(text)));
     }
 
-    /** Reads the addresses of one family at the default bridge, which must fit into each other. */
+    /**
+     * Resolves the default bridge's address, range and gateway for one IP family, and checks that they are consistent.
+     */
     private NetworkSettings.Addresses addresses(
             boolean six, ConfigKey bridge, ConfigKey range, ConfigKey gateway, boolean ownBridge) {
         String family = six ? "IPv6" : "IPv4";
@@ -595,7 +597,7 @@ final class ConfigurationResolver {
                 normal.readTimeout());
     }
 
-    /** Returns them by the names of the variables whose place they take. */
+    /** Returns the proxy settings, keyed by the environment variables that they override. */
     private Map<String, String> proxies() {
         Map<String, String> proxies = new TreeMap<>();
         for (Map.Entry<String, ConfigKey> each : PROXIES.entrySet()) {
@@ -746,7 +748,7 @@ final class ConfigurationResolver {
         return parsed(key, all(key), parser);
     }
 
-    /** Parses and collapses equal values; their rows are in the same order. */
+    /** Parses a list and removes duplicates. The key's rows are recorded in the same order as the result. */
     private <T> List<T> parsed(ConfigKey key, List<RawSetting> written, Function<String, T> parser) {
         Map<T, LinkedHashSet<SettingSource>> values = new LinkedHashMap<>();
         Map<String, T> known = new HashMap<>();
@@ -776,7 +778,7 @@ final class ConfigurationResolver {
                 .orElseThrow();
     }
 
-    /** Takes the last flag, else the file's value, else the fallback. */
+    /** Returns the value of the last flag, or else the file's value, or else the fallback. */
     private RawSetting single(ConfigKey key, String fallback, SettingSource fallbackSource) {
         List<RawSetting> all = all(key);
         boolean emptied = !all.isEmpty() && all.getLast().text().isEmpty() && key != ConfigKey.PIDFILE;
@@ -793,7 +795,7 @@ final class ConfigurationResolver {
     /**
      * Returns a key's validated value, or its default.
      *
-     * @param check throws IllegalArgumentException for one that cannot
+     * @param check throws IllegalArgumentException for an invalid value
      */
     String text(ConfigKey key, String standard, Consumer<String> check) {
         RawSetting setting = single(key, standard, DEFAULT);
@@ -803,7 +805,7 @@ final class ConfigurationResolver {
         });
     }
 
-    /** Takes the elements of a list, the strongest last. */
+    /** Passes each element of a list to the consumer, in order of increasing precedence. */
     void each(ConfigKey key, Consumer<String> taker) {
         parsed(key, text -> {
             taker.accept(text);
@@ -812,9 +814,9 @@ final class ConfigurationResolver {
     }
 
     /**
-     * Checks what belongs together, if somebody set the key; what is wrong is told of its first value.
+     * Runs a check that spans several values, if the key is set. An error is attributed to the key's first value.
      *
-     * @param check throws IllegalArgumentException
+     * @param check throws IllegalArgumentException if the values are invalid
      */
     void check(ConfigKey key, Runnable check) {
         all(key).stream()
@@ -849,7 +851,7 @@ final class ConfigurationResolver {
         return absolute(key, single(key, fallback.toString(), fallbackSource).text());
     }
 
-    /** Relative paths are relative to the working folder, as with dockerd. */
+    /** Resolves a relative path against the working directory, as dockerd does. */
     private Path absolute(ConfigKey key, String text) {
         try {
             return Path.of(text).toAbsolutePath().normalize();

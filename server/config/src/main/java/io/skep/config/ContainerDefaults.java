@@ -102,7 +102,7 @@ final class ContainerDefaults {
                 .build();
     }
 
-    /** Returns a profile itself, as clients send it, too. */
+    /** Returns the content of a seccomp profile file, which is also the form in which API clients send a profile. */
     private static String profile(String text) {
         if (text.equals("builtin") || text.equals("unconfined")) {
             return text;

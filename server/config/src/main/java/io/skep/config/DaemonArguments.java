@@ -33,9 +33,9 @@ public final class DaemonArguments {
     private DaemonArguments() {}
 
     /**
-     * Parses the arguments; of a flag for one value that is there repeatedly the last holds.
+     * Parses the arguments. If a single-valued flag is repeated, the last value wins.
      *
-     * @throws ConfigurationException that is a usage mistake
+     * @throws ConfigurationException for a usage error
      */
     public static DaemonArguments parse(List<String> arguments) {
         DaemonArguments parsed = new DaemonArguments();
@@ -91,7 +91,7 @@ public final class DaemonArguments {
         }
     }
 
-    /** Takes a flag of dockerd that Skep has not, if it changes nothing. */
+    /** Accepts a dockerd-only flag if its value makes no difference to Skep, and rejects it otherwise. */
     private void ignore(DockerdOnlyOption foreign, String name, @Nullable String written, Iterator<String> more) {
         String value = written;
         if (value == null) {
@@ -190,17 +190,17 @@ public final class DaemonArguments {
         text.append('\n');
     }
 
-    /** Whether {@code --help} was asked for. */
+    /** Whether {@code --help} was given. */
     public boolean help() {
         return given.contains(DaemonFlag.HELP.name());
     }
 
-    /** Whether {@code --version} was asked for. */
+    /** Whether {@code --version} was given. */
     public boolean version() {
         return given.contains(DaemonFlag.VERSION.name());
     }
 
-    /** Whether only the configuration is to be checked. */
+    /** Whether {@code --validate} was given. */
     public boolean validate() {
         return given.contains(DaemonFlag.VALIDATE.name());
     }
@@ -214,7 +214,7 @@ public final class DaemonArguments {
         return flags;
     }
 
-    /** Returns what was accepted and changes nothing. */
+    /** Returns the dockerd flags that were accepted but have no effect. */
     List<IgnoredSetting> ignored() {
         return passed;
     }

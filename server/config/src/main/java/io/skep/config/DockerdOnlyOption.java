@@ -23,7 +23,7 @@ record DockerdOnlyOption(@Nullable String key, List<String> flags, Pattern ignor
     private static final Pattern ANYTHING = Pattern.compile("(?s).*");
     private static final Set<String> NOT_SET = Set.of("", "false", "0");
 
-    /** Flags that are followed by no value. */
+    /** Flags that take no value. */
     private static final Set<String> SWITCHES = Set.of(
             "--allow-direct-routing",
             "--cri-containerd",
@@ -35,7 +35,7 @@ record DockerdOnlyOption(@Nullable String key, List<String> flags, Pattern ignor
 
     private static final String CONTAINERS =
             "no daemon-wide default exists; set it on each container or service that needs it";
-    /** The one key for which 0 is a value: stop at once. */
+    /** The only key for which 0 does not mean unset: it means stop immediately. */
     static final String STOP_TIMEOUT = "default-stop-timeout";
 
     private static final String IMAGES = "Skep has no equivalent setting";
@@ -152,23 +152,23 @@ record DockerdOnlyOption(@Nullable String key, List<String> flags, Pattern ignor
         return BY_FLAG.get(flag);
     }
 
-    /** Whether the flag, which is one of this key's, is followed by a value. */
+    /** Whether a dockerd-only flag takes a value. */
     static boolean needsValue(String flag) {
         return !SWITCHES.contains(flag);
     }
 
-    /** Whether any value changes nothing. */
+    /** Whether every value is accepted and ignored. */
     boolean isAlwaysIgnored() {
         return ignoredValues.equals(ANYTHING);
     }
 
-    /** Whether a value changes nothing. */
+    /** Whether Skep can safely ignore this value. */
     boolean accepts(String value) {
         boolean notSet = NOT_SET.contains(value) && !(value.equals("0") && STOP_TIMEOUT.equals(key));
         return notSet || ignoredValues.matcher(value).matches();
     }
 
-    /** Whether a value of the file changes nothing, which is so when each value in it changes nothing. */
+    /** Whether Skep can safely ignore this JSON value, including all nested values. */
     boolean accepts(ConfigJson value) {
         return switch (value) {
             case ConfigJson.Null _ -> true;

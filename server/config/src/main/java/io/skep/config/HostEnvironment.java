@@ -16,7 +16,6 @@ public record HostEnvironment(Map<String, String> variables, boolean windows, Pa
         variables = Map.copyOf(variables);
     }
 
-    /** Returns those of this process. */
     public static HostEnvironment ofThisProcess(boolean inheritedSockets) {
         return new HostEnvironment(
                 System.getenv(),
@@ -25,7 +24,7 @@ public record HostEnvironment(Map<String, String> variables, boolean windows, Pa
                 inheritedSockets);
     }
 
-    /** Returns where the configuration file is when nobody says otherwise. */
+    /** Returns the configuration file to use without {@code --config-file}. */
     public Path defaultConfigurationFile() {
         return windows ? programData().resolve("daemon.json") : Path.of("/etc/skep/daemon.json");
     }
@@ -46,7 +45,7 @@ public record HostEnvironment(Map<String, String> variables, boolean windows, Pa
         return windows ? programData().resolve("skepd.pid") : Path.of("/run/skepd.pid");
     }
 
-    /** Returns the folder of {@code ca.pem}, {@code cert.pem} and {@code key.pem} when the files are not named. */
+    /** Returns the default directory of {@code ca.pem}, {@code cert.pem} and {@code key.pem}. */
     Path defaultCertificates() {
         String directory = variables.getOrDefault("DOCKER_CERT_PATH", "");
         return directory.isEmpty() ? home.resolve(".docker") : Path.of(directory);

@@ -24,7 +24,7 @@ public sealed interface ListenHost {
     record Tcp(String address, int port) implements ListenHost {
         private static final Pattern ADDRESS_LITERAL = Pattern.compile("[0-9.]+|.*:.*");
 
-        /** Whether only this machine can reach it; a name other than localhost counts as reachable. */
+        /** Whether this is a loopback address. Host names other than localhost are assumed not to be. */
         public boolean isLoopback() {
             if (address.equals("localhost")) {
                 return true;
@@ -57,10 +57,9 @@ public sealed interface ListenHost {
     int TLS_PORT = 2376;
 
     /**
-     * Parses an address as dockerd does: without scheme it is TCP, without host it is localhost, without port the usual
-     * one.
+     * Parses an address as dockerd does. The defaults are TCP, localhost and Docker's API port.
      *
-     * @throws IllegalArgumentException why it is none
+     * @throws IllegalArgumentException if the address is invalid
      */
     static ListenHost parse(String text, boolean tls, Path defaultSocket) {
         String address = text.strip();

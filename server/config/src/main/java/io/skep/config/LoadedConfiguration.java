@@ -37,9 +37,9 @@ public record LoadedConfiguration(
     }
 
     /**
-     * Reads the file and puts it together with the flags and the environment.
+     * Reads the configuration file and merges it with the flags and the environment.
      *
-     * @throws ConfigurationException for all keys of the file that cannot be taken, or for all values that cannot
+     * @throws ConfigurationException listing every invalid key in the file, or else every invalid value
      */
     public static LoadedConfiguration load(DaemonArguments arguments, HostEnvironment surroundings) {
         Path named = arguments.configurationFile();
@@ -64,7 +64,7 @@ public record LoadedConfiguration(
                         .toList());
     }
 
-    /** Returns the keys whose values differ in another one and take effect only at a start. */
+    /** Returns the keys that differ in the other configuration and cannot be reloaded. */
     public List<String> changesThatNeedRestart(LoadedConfiguration other) {
         return Arrays.stream(ConfigKey.values())
                 .filter(key -> !ConfigKey.RELOADABLE.contains(key))
@@ -80,7 +80,7 @@ public record LoadedConfiguration(
                 .toList();
     }
 
-    /** Returns a table of all values in effect, with key, value and source, and what changes nothing. */
+    /** Returns a table of the effective values with their keys and sources, followed by the ignored settings. */
     public String explanation() {
         int keyWidth = width(Value::key);
         int valueWidth = width(Value::text);

@@ -74,7 +74,7 @@ class ConfigJsonParserTest {
         readsOrRefuses(json.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A sample with a piece cut out and another put in its place. */
+    /** Generates the sample with a random range replaced by random text. */
     @Provide
     Arbitrary<String> damaged() {
         Arbitrary<Integer> places = Arbitraries.integers().between(0, SAMPLE.length());

@@ -503,7 +503,7 @@ class ConfigurationTest {
                 });
     }
 
-    /** Docker's documented example sets most keys to the empty string, which means nothing there. */
+    /** Docker's documented example sets most keys to the empty string, which dockerd treats as unset. */
     @Test
     void emptyStringMeansUnset() {
         Configuration empty = load("{\"data-root\": \"\", \"exec-root\": \"\", \"pidfile\": \"\", \"log-level\": \"\","
@@ -677,7 +677,7 @@ class ConfigurationTest {
         }
     }
 
-    /** What is said of one value does not follow from another wrong one. */
+    /** Errors that are only a consequence of another invalid value are not reported. */
     @Test
     void reportsAllInvalidValuesTogether() {
         assertThatThrownBy(() -> load("""
@@ -814,7 +814,7 @@ class ConfigurationTest {
         }
     }
 
-    /** As they are on boards with Docker. */
+    /** Typical daemon.json files from Docker hosts. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -1,7 +1,7 @@
 package io.skep.provision.adopt;
 
 import io.skep.common.JsonView;
-import io.skep.provision.ssh.JsonText;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;

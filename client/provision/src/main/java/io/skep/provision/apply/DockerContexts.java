@@ -3,7 +3,7 @@ package io.skep.provision.apply;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.Digests;
 import io.skep.common.JsonView;
-import io.skep.provision.ssh.JsonText;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.NodeLabels;
-import io.skep.provision.ssh.JsonText;
+import io.skep.http.JsonText;
 import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.skep.provision.host;
 
 import io.skep.common.JsonView;
-import io.skep.provision.ssh.JsonText;
+import io.skep.http.JsonText;
 import io.skep.provision.ssh.RemoteApi;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;

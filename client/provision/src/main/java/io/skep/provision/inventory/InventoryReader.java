@@ -4,7 +4,7 @@ import io.skep.common.Subnet;
 import io.skep.config.DaemonJsonCheck;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
-import io.skep.provision.ssh.JsonText;
+import io.skep.http.JsonText;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;

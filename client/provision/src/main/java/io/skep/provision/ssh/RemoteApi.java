@@ -3,6 +3,7 @@ package io.skep.provision.ssh;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
 import io.skep.http.ApiExchange;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-package io.skep.provision.ssh;
+package io.skep.http;
 
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;

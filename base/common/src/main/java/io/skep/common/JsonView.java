@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A value from {@link JsonTree}, in which a missing field or one of another type reads as empty. */
 public record JsonView(@Nullable Object value) {
+    public static final JsonView EMPTY = new JsonView(null);
+
     /** Parses a document. */
     public static JsonView read(byte[] text) throws IOException {
         return new JsonView(JsonTree.read(text));
@@ -23,12 +25,21 @@ public record JsonView(@Nullable Object value) {
         return new JsonView(found);
     }
 
+    /** Returns whether the value at a path exists and is not null. */
+    public boolean has(String... path) {
+        return at(path).value != null;
+    }
+
     public String text(String... path) {
         return at(path).value instanceof String text ? text : "";
     }
 
     public long number(String... path) {
         return at(path).value instanceof BigDecimal number ? number.longValue() : 0;
+    }
+
+    public double decimal(String... path) {
+        return at(path).value instanceof BigDecimal number ? number.doubleValue() : 0;
     }
 
     public boolean flag(String... path) {
@@ -39,6 +50,18 @@ public record JsonView(@Nullable Object value) {
         return at(path).value instanceof List<?> list
                 ? list.stream().map(JsonView::new).toList()
                 : List.of();
+    }
+
+    /** Returns an array of strings. */
+    public List<String> strings(String... path) {
+        return list(path).stream().map(JsonView::text).toList();
+    }
+
+    /** Returns a view of each field of an object, in document order. */
+    public Map<String, JsonView> members(String... path) {
+        Map<String, JsonView> members = new LinkedHashMap<>();
+        fields(path).forEach((name, field) -> members.put(name, new JsonView(field)));
+        return members;
     }
 
     /** Returns a modifiable copy of an object's fields. */

@@ -2,7 +2,11 @@ package io.skep.http;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** A raw connection to the daemon's API. */
 public interface EngineConnection extends AutoCloseable {
@@ -10,6 +14,12 @@ public interface EngineConnection extends AutoCloseable {
     @FunctionalInterface
     interface Dialer {
         EngineConnection dial() throws IOException;
+    }
+
+    /** Work that blocks on a connection. */
+    @FunctionalInterface
+    interface Exchange<T> {
+        T run() throws IOException;
     }
 
     InputStream input();
@@ -21,6 +31,26 @@ public interface EngineConnection extends AutoCloseable {
 
     /** Returns why there is no engine at the other end, once the input has ended without a byte. */
     String errorOutput();
+
+    /** Runs an exchange, and makes it fail by closing the connection if the timeout expires. */
+    default <T> T within(Duration timeout, Exchange<T> exchange) throws IOException {
+        CompletableFuture<Boolean> expired =
+                new CompletableFuture<Boolean>().completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = expired.thenAccept(isExpired -> {
+            if (isExpired) {
+                close();
+            }
+        });
+        try {
+            T result = exchange.run();
+            if (!expired.complete(false)) {
+                throw new InterruptedIOException("no response within " + timeout.toSeconds() + " s");
+            }
+            return result;
+        } finally {
+            expired.complete(false);
+        }
+    }
 
     /** Ends it at once, also for a thread that reads from it. */
     @Override

@@ -78,7 +78,7 @@ final class AdoptionJournal {
     void enter(Phase phase) throws IOException {
         Map<String, @Nullable Object> next = stored.fields();
         next.put("Phase", phase.name());
-        first.write(RECORD, JsonText.of(next));
+        first.write(RECORD, JsonText.indented(next));
     }
 
     void delete() throws IOException {

@@ -69,7 +69,7 @@ public final class DockerContexts {
                 "Endpoints", Map.of("docker", Map.of("Host", endpoint, "SkipTLSVerify", false)));
         PrivateFiles.write(
                 Files.createDirectories(directory("meta", name)).resolve("meta.json"),
-                JsonText.of(context).getBytes(StandardCharsets.UTF_8),
+                JsonText.indented(context).getBytes(StandardCharsets.UTF_8),
                 PrivateFiles.Readers.EVERYONE);
     }
 

@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
 import io.skep.common.JsonView;
+import io.skep.http.JsonText;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.AddressPlanner;
@@ -9,7 +10,6 @@ import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.NodeLabels;
-import io.skep.http.JsonText;
 import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
@@ -192,7 +192,7 @@ final class Membership {
         if (node.ready()) {
             progress.status(node.hostname(), "draining");
             hosts.manager().updateNode(node.id(), spec -> spec.put("Availability", "drain"));
-            String tasks = "/tasks?filters=" + RemoteApi.escape(JsonText.of(Map.of("node", List.of(node.id()))));
+            String tasks = "/tasks?filters=" + RemoteApi.escape(JsonText.indented(Map.of("node", List.of(node.id()))));
             HostTasks.await(
                     DRAIN_TIMEOUT,
                     () -> hosts.manager().node(node.id()).ready()

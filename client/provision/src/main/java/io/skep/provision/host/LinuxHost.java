@@ -131,8 +131,8 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
                         "CA", files.ca(),
                         "CERTIFICATE", files.certificate(),
                         "KEY", files.key(),
-                        "DAEMON_JSON", JsonText.of(files.settings()) + "\n",
-                        "MANAGED", files.managed().isEmpty() ? "" : JsonText.of(files.managed()),
+                        "DAEMON_JSON", JsonText.indented(files.settings()) + "\n",
+                        "MANAGED", files.managed().isEmpty() ? "" : JsonText.indented(files.managed()),
                         "DROP_IN", dropIn(facts.daemon(), files),
                         "RESTART", restart ? "yes" : ""),
                 "configure");

@@ -2,9 +2,9 @@ package io.skep.provision.inventory;
 
 import io.skep.common.Subnet;
 import io.skep.config.DaemonJsonCheck;
+import io.skep.http.JsonText;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
-import io.skep.http.JsonText;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
@@ -213,7 +213,7 @@ public final class InventoryReader {
             if (TLS_KEYS.contains(key)) {
                 throw position.error("\"" + key + "\" is set by skep cluster apply; to use your own CA, see --certs");
             }
-            String json = JsonText.of(Map.of(key, setting));
+            String json = JsonText.indented(Map.of(key, setting));
             if (URL_WITH_PASSWORD.matcher(json).find() || json.contains("\"splunk-token\"")) {
                 throw position.error(
                         "\"" + key + "\" contains a secret; set it in the host's own daemon.json, where it is kept");

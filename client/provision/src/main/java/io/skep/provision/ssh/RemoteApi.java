@@ -74,7 +74,7 @@ public final class RemoteApi implements AutoCloseable {
 
     /** Sends a document, and returns the bytes of the response. */
     public byte[] download(String path, Map<String, ? extends @Nullable Object> document) throws IOException {
-        byte[] body = JsonText.of(document).getBytes(StandardCharsets.UTF_8);
+        byte[] body = JsonText.indented(document).getBytes(StandardCharsets.UTF_8);
         return send("POST", path, "application/json", body, TIMEOUT);
     }
 

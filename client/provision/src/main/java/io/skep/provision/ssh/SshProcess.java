@@ -26,12 +26,6 @@ public final class SshProcess implements EngineConnection {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    /** Work that blocks on the command. */
-    @FunctionalInterface
-    public interface Exchange<T> {
-        T run() throws IOException;
-    }
-
     /**
      * The outcome of a command.
      *
@@ -87,6 +81,7 @@ public final class SshProcess implements EngineConnection {
     }
 
     /** Runs an exchange with the command, and ends the command if that takes too long. */
+    @Override
     public <T> T within(Duration timeout, Exchange<T> exchange) throws IOException {
         CountDownLatch done = new CountDownLatch(1);
         Thread.ofPlatform().daemon().start(() -> {

@@ -1,0 +1,176 @@
+package io.skep.http;
+
+import io.skep.common.JsonView;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A blocking client for the Docker Engine API and Skep's extensions. Thread-safe: requests run one at a time.
+ *
+ * <p>A request throws {@link ApiStatusException} for a status of 300 or above, and
+ * {@link ApiExchange.UnreachableException} if no daemon responds.
+ */
+public final class ApiClient implements AutoCloseable {
+    /**
+     * The limits of a client.
+     *
+     * @param timeout for each request; null for none
+     * @param idleMax how long an idle connection may be reused; with zero, each request has its own connection and the
+     *     client needs no closing
+     */
+    public record Limits(int responseBytesMax, @Nullable Duration timeout, Duration idleMax) {}
+
+    /** Interprets response bodies, so that each command can word its own errors. */
+    @FunctionalInterface
+    public interface Decoder {
+        ApiStatusException error(ApiRequest request, int status, byte[] body);
+
+        /** Parses the body of a successful response. */
+        default JsonView json(byte[] body) throws IOException {
+            return body.length == 0 ? JsonView.EMPTY : JsonView.read(body);
+        }
+    }
+
+    private final EngineConnection.Dialer dialer;
+    private final Limits limits;
+    private final Decoder decoder;
+    private @Nullable EngineConnection idle;
+    private long idleSinceNanos;
+
+    public ApiClient(EngineConnection.Dialer dialer, Limits limits, Decoder decoder) {
+        this.dialer = dialer;
+        this.limits = limits;
+        this.decoder = decoder;
+    }
+
+    public JsonView get(String path) throws IOException {
+        return send(ApiRequest.get(path));
+    }
+
+    public JsonView get(String path, Duration timeout) throws IOException {
+        return send(ApiRequest.get(path).withTimeout(timeout));
+    }
+
+    public List<JsonView> list(String path) throws IOException {
+        return get(path).list();
+    }
+
+    /** Returns an object, or an empty view if it does not exist. */
+    public JsonView find(String path) throws IOException {
+        JsonView found = sendUnlessMissing(ApiRequest.get(path));
+        return found == null ? JsonView.EMPTY : found;
+    }
+
+    /** Tests for an object with a HEAD request. */
+    public boolean exists(String path) throws IOException {
+        return sendUnlessMissing(ApiRequest.of("HEAD", path)) != null;
+    }
+
+    public JsonView post(String path, Map<String, ? extends @Nullable Object> json) throws IOException {
+        return send(ApiRequest.post(path, json));
+    }
+
+    /** Posts raw bytes. */
+    public JsonView upload(String path, byte[] content) throws IOException {
+        return send(ApiRequest.of("POST", path).withBytes(ByteBuffer.wrap(content)));
+    }
+
+    public JsonView delete(String path) throws IOException {
+        return send(ApiRequest.of("DELETE", path));
+    }
+
+    public void deleteIfExists(String path) throws IOException {
+        var _ = sendUnlessMissing(ApiRequest.of("DELETE", path));
+    }
+
+    public JsonView send(ApiRequest request) throws IOException {
+        return decoder.json(download(request));
+    }
+
+    private @Nullable JsonView sendUnlessMissing(ApiRequest request) throws IOException {
+        try {
+            return send(request);
+        } catch (ApiStatusException e) {
+            if (e.status() != 404) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    /** Sends a request and returns the response body unparsed. */
+    public synchronized byte[] download(ApiRequest request) throws IOException {
+        EngineConnection connection = takeConnection();
+        Duration timeout = request.timeout() != null ? request.timeout() : limits.timeout();
+        try {
+            return timeout == null
+                    ? exchange(connection, request)
+                    : connection.within(timeout, () -> exchange(connection, request));
+        } catch (ApiStatusException e) {
+            throw e;
+        } catch (IOException e) {
+            // The timeout may have closed the connection just after a complete response.
+            idle = null;
+            throw e;
+        } finally {
+            if (idle == null) {
+                connection.close();
+            }
+        }
+    }
+
+    private byte[] exchange(EngineConnection connection, ApiRequest request) throws IOException {
+        ApiExchange exchange = request.sendOn(connection);
+        byte[] body = exchange.readBody(limits.responseBytesMax());
+        if (exchange.isReusable() && limits.idleMax().isPositive()) {
+            idle = connection;
+            idleSinceNanos = System.nanoTime();
+        }
+        if (exchange.status() >= 300) {
+            throw decoder.error(request, exchange.status(), body);
+        }
+        return body;
+    }
+
+    private EngineConnection takeConnection() throws IOException {
+        EngineConnection connection = idle;
+        if (connection != null
+                && connection.isOpen()
+                && Duration.ofNanos(System.nanoTime() - idleSinceNanos).compareTo(limits.idleMax()) <= 0) {
+            idle = null;
+            return connection;
+        }
+        close();
+        return dialer.dial();
+    }
+
+    /** Opens a separate connection for a stream. The caller closes it. */
+    public EngineConnection connect() throws IOException {
+        return dialer.dial();
+    }
+
+    /**
+     * Sends a request on the caller's connection, and returns a successful response with its body unread. No timeout
+     * applies.
+     */
+    public ApiExchange stream(EngineConnection connection, ApiRequest request) throws IOException {
+        ApiExchange exchange = request.sendOn(connection);
+        if (exchange.status() >= 300) {
+            throw decoder.error(request, exchange.status(), exchange.readBody(limits.responseBytesMax()));
+        }
+        return exchange;
+    }
+
+    /** Closes the idle connection, for example before the daemon restarts. The next request opens a new one. */
+    @Override
+    public synchronized void close() {
+        if (idle != null) {
+            idle.close();
+            idle = null;
+        }
+    }
+}

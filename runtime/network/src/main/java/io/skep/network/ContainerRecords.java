@@ -6,9 +6,7 @@ import java.nio.file.Path;
 
 /** Read access to the stored records and directories of containers. */
 public interface ContainerRecords {
-    /** Returns the directory of a container. */
     Path directory(String id);
 
-    /** Reads the record of one container. */
     ContainerRecord read(String id) throws IOException;
 }

@@ -135,7 +135,7 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
         String text = Subnet.text(address);
         for (SandboxEndpoint own : client.endpoints()) {
             if (store.isIngress(own.getNetworkId())) {
-                // Tasks of all stacks share it, and must not learn each other's names.
+                // Tasks of all stacks share the ingress network, and must not learn each other's names.
                 continue;
             }
             Optional<String> name = store.hasSwarmDns(own.getNetworkId())

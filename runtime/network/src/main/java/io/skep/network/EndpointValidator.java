@@ -166,7 +166,7 @@ final class EndpointValidator {
         return planned;
     }
 
-    /** Validates a request to connect a container to a further network. */
+    /** Validates a request to connect a container to an additional network. */
     void checkConnect(ContainerRecord container, String name) {
         String mode = mode(container);
         if (mode.startsWith(CONTAINER_MODE) || mode.equals(LocalNetwork.HOST)) {

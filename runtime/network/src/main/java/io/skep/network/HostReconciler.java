@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 final class HostReconciler implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostReconciler.class);
 
-    /** Changes come in bursts, as when a firewall reloads. */
+    /** The delay before a pass, because changes come in bursts, as when a firewall reloads. */
     private static final Duration SETTLE = Duration.ofMillis(50);
 
     private static final Duration PAUSE = Duration.ofMillis(450);
@@ -90,7 +90,8 @@ final class HostReconciler implements AutoCloseable {
     }
 
     /**
-     * @param restAfter from the duration of a pass that found nothing, how long only a firewall change starts another
+     * @param restAfter maps the duration of a pass that found no difference to a cooldown, during which only a firewall
+     *     change starts another pass
      */
     HostReconciler(NetworkNamespace host, NodeConditions conditions, Pass pass, UnaryOperator<Duration> restAfter)
             throws IOException {
@@ -157,7 +158,7 @@ final class HostReconciler implements AutoCloseable {
         return Duration.ofMillis(Math.min(REST_PER_PASS * pass.toMillis(), REST_MAX.toMillis()));
     }
 
-    /** Returns false when closed meanwhile. */
+    /** Sleeps; returns false if the reconciler is closed in the meantime. */
     private boolean pause(Duration duration) throws InterruptedException {
         return !closed.await(duration.toNanos(), TimeUnit.NANOSECONDS);
     }
@@ -194,7 +195,7 @@ final class HostReconciler implements AutoCloseable {
                 .filter(each -> !each.getValue().isDue(now))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
-        // Only a whole pass shows that a failure is over.
+        // Only a full pass, including the ruleset, can show that a failure is resolved.
         boolean ruleset = rulesetRequested || waiting.size() < failures.size();
         List<Repair> repairs;
         try {

@@ -26,7 +26,10 @@ record HostResolver(Path file, Path systemdFile) {
     private static final Logger LOG = LoggerFactory.getLogger(HostResolver.class);
     private static final String SYSTEMD_STUB = "127.0.0.53";
 
-    /** For clients in the host's network namespace: a local stub is kept, as only it knows split DNS. */
+    /**
+     * Returns the configuration for clients in the host's network namespace. It keeps a local stub resolver, because
+     * only the stub knows the split DNS setup.
+     */
     ResolvConf local() throws IOException {
         ResolvConf host = read(file);
         return host.servers().isEmpty() ? behindStub(host) : host;

@@ -51,7 +51,7 @@ public record LegacyLink(String name, ContainerRecord linked, String address) {
         return name.substring(name.lastIndexOf('/') + 1);
     }
 
-    /** Returns the names under which the other one is reached. */
+    /** Returns the host names of the linked container. */
     Set<String> names() {
         Set<String> names = new LinkedHashSet<>();
         names.add(alias());

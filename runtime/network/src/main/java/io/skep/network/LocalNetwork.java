@@ -35,12 +35,15 @@ public final class LocalNetwork {
     static final String OPTION_IPVLAN_MODE = "ipvlan_mode";
     static final String OPTION_IPVLAN_FLAG = "ipvlan_flag";
 
-    /** Modes of ipvlan in the kernel's numbers, and whether containers at one link reach each other. */
+    /**
+     * The kernel constants for ipvlan modes and, below, for the flags that control traffic between containers on one
+     * parent interface.
+     */
     static final Map<String, Integer> IPVLAN_MODES = Map.of("", 0, "l2", 0, "l3", 1, "l3s", 2);
 
     static final Map<String, Integer> IPVLAN_FLAGS = Map.of("", 0, "bridge", 0, "private", 1, "vepa", 2);
 
-    /** Modes of macvlan in the kernel's numbers. */
+    /** The kernel constants for macvlan modes. */
     static final Map<String, Integer> MACVLAN_MODES = Map.of("private", 1, "vepa", 2, "bridge", 4, "passthru", 8);
 
     public static final String OPTION_ENCRYPTED = "encrypted";
@@ -131,7 +134,7 @@ public final class LocalNetwork {
         return isOverlay() || (usesSubInterfaces() && record.getScope().equals(Networks.SCOPE_SWARM));
     }
 
-    /** Whether containers get addresses in it. */
+    /** Whether the network assigns IP addresses to containers. */
     boolean hasAddresses() {
         return isBridge() || usesSubInterfaces() || isOverlay();
     }
@@ -212,7 +215,7 @@ public final class LocalNetwork {
         return pools.stream().map(part -> part.pool().subnet()).toList();
     }
 
-    /** Returns the gateways that its containers use, none for an internal network. */
+    /** Returns the containers' default gateway for an address family, if any. An overlay network has none. */
     List<InetAddress> gateways(boolean ipv6) {
         if (isOverlay()) {
             return List.of();

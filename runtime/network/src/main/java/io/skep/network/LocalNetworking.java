@@ -373,7 +373,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         return differences(allocated, CHECK_ATTEMPTS_MAX);
     }
 
-    /** Starts again, with the containers that are left, if one stops meanwhile. */
+    /** Retries with the remaining containers if one stops during the comparison. */
     private List<NetworkDiff.Difference> differences(List<AllocatedAddress> allocated, int attempts)
             throws IOException {
         NetworkDiff differences = new NetworkDiff(sandboxes.containerNames());

@@ -55,7 +55,10 @@ final class NetworkCheck {
         this.differences = differences;
     }
 
-    /** The reconciler leaves out what it never repairs: the inside of containers, and leftovers. */
+    /**
+     * Runs the comparison. A repair pass skips the state that it never repairs: container namespaces and stale
+     * resources.
+     */
     void run(List<AllocatedAddress> allocated) throws IOException {
         Set<String> links = new HashSet<>(networks.hostNetwork().compareBridges(differences));
         for (LiveSandbox live : sandboxes) {
@@ -96,7 +99,7 @@ final class NetworkCheck {
         }
     }
 
-    /** @param links gets the names of the container's links on the host */
+    /** @param links collects the names of the container's host-side interfaces */
     private void compareInside(LiveSandbox live, Set<String> links) throws IOException {
         NetworkNamespace namespace = live.namespace();
         if (namespace == null) {

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Attaches containers to networks of one driver type. */
 interface NetworkDriver {
-    /** Connects a container with a network. When it fails nothing is left. */
+    /** Attaches a container to a network, and rolls back on failure. */
     void join(LocalNetwork network, SandboxEndpoint endpoint, String container, NetworkNamespace namespace)
             throws IOException;
 

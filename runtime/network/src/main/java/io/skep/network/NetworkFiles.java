@@ -100,7 +100,7 @@ public final class NetworkFiles {
         }
     }
 
-    /** Returns the host's DNS servers, those behind a local stub rather than the stub. */
+    /** Returns the host's DNS servers, with a local stub resolver replaced by its upstream servers. */
     public static List<InetAddress> hostDnsServers() throws IOException {
         return HostResolver.addresses(HostResolver.SYSTEM.uplink().servers());
     }
@@ -132,7 +132,7 @@ public final class NetworkFiles {
         };
         List<String> servers = first(host.getDnsList(), settings.dns(), ofHost.servers());
         List<String> given = first(host.getDnsSearchList(), settings.dnsSearch(), List.of());
-        // A single dot takes the search list away.
+        // A single dot clears the search list.
         List<String> search = given.isEmpty() ? ofHost.search() : given.equals(List.of(".")) ? List.of() : given;
         List<String> options = first(host.getDnsOptionsList(), settings.dnsOptions(), ofHost.options());
         return new ResolvConf(servers, search, options);
@@ -248,8 +248,8 @@ public final class NetworkFiles {
     }
 
     /**
-     * Returns the line by which a task without a user-defined network reaches itself by its service's name, or the
-     * empty string. All other tasks have that from DNS.
+     * Returns the hosts entry that resolves the service name to the task itself, or the empty string. Only tasks
+     * without a user-defined network need it; the others use DNS.
      */
     private static String serviceEntry(ContainerRecord container, List<SandboxEndpoint> endpoints) {
         String service = container.getConfig().getLabelsOrDefault(LABEL_SERVICE, "");
@@ -264,7 +264,7 @@ public final class NetworkFiles {
         return address.isEmpty() ? "" : address + "\t" + service + " tasks." + service + "\n";
     }
 
-    /** Returns where the name ends in such as {@code name:10.0.0.1} or {@code name=::1}. */
+    /** Returns the index of the separator in an extra host, such as {@code name:10.0.0.1} or {@code name=::1}. */
     static int separator(String extra) {
         int equals = extra.indexOf('=');
         return equals >= 0 ? equals : extra.indexOf(':');

@@ -23,7 +23,6 @@ public record NetworkSettings(
         List<String> dns,
         List<String> dnsSearch,
         List<String> dnsOptions) {
-    /** What there is without any configuration. */
     public static final NetworkSettings DEFAULT = new NetworkSettings(
             List.of(), DefaultBridge.DEFAULT, true, List.of(), Map.of(), List.of(), List.of(), List.of());
 
@@ -42,7 +41,7 @@ public record NetworkSettings(
      * @param length prefix length of each subnet
      */
     public record Pool(Subnet base, int length) {
-        /** Returns the subnets of a size in a larger one, such as 10.0.0.0/8. */
+        /** Creates a pool from a base subnet in CIDR notation, such as 10.0.0.0/8. */
         public static Pool of(String base, int length) {
             return new Pool(Subnet.parse(base), length);
         }
@@ -67,7 +66,7 @@ public record NetworkSettings(
             boolean icc,
             boolean masquerade,
             String bindAddress) {
-        /** Stands for no bridge at all. */
+        /** The bridge name that disables the default bridge network. */
         public static final String DISABLED = "none";
 
         static final DefaultBridge DEFAULT =

@@ -43,7 +43,7 @@ public interface Networking {
     /** Validates the network settings of a container that is being created. */
     void validate(ContainerRecord container);
 
-    /** Returns the networks that a container will be in, by their names, when it is created. */
+    /** Returns the endpoints that a newly created container will have, by network name. */
     default Map<String, EndpointSettings> plannedEndpoints(ContainerRecord container) {
         return container.getEndpointsMap();
     }

@@ -8,7 +8,7 @@ import io.skep.engine.record.NetworkRecord;
  * allocate their addresses.
  */
 public interface SwarmNetworkAttacher {
-    /** A node that is part of no swarm. */
+    /** The attacher of a node that is not in a swarm. */
     SwarmNetworkAttacher NONE = new SwarmNetworkAttacher() {
         @Override
         public boolean isInSwarm() {

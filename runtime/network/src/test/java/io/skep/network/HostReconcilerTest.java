@@ -268,7 +268,7 @@ final class HostReconcilerTest implements ContainerRecords {
         Semaphore links = new Semaphore(0);
         try (NetlinkMonitor _ = NetlinkMonitor.ofHost(host, links::release, reports::incrementAndGet)) {
             var _ = NamespaceCommands.run(host, "table ip own", "nft", "-f", "-");
-            // Its notification is read after those that were waiting before.
+            // This change's notification is read after all pending ones.
             sh(host, "ip rule add priority 7 lookup 7");
             links.acquire();
             sh(host, "ip rule delete priority 7");

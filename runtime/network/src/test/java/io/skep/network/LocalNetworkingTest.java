@@ -94,7 +94,7 @@ final class LocalNetworkingTest {
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** Returns a server's greeting, and waits long for it. */
+    /** Returns a server's greeting, with a long timeout. */
     private static String fetch(NetworkNamespace from, String address, int port) throws IOException {
         return fetch(from, address, port, 15);
     }

@@ -27,7 +27,7 @@ public final class EpollRegistration extends ChannelInboundHandlerAdapter {
         this.polled = polled;
     }
 
-    /** Called on the event loop of a channel that is registered; does nothing for one that is not of epoll. */
+    /** Applies the workaround. Call it on the event loop of a registered channel. Non-epoll channels are ignored. */
     public static void keepRegistered(Channel channel) throws IOException {
         if (channel instanceof AbstractEpollChannel polled) {
             polled.setFlag(Native.EPOLLERR);

@@ -77,7 +77,7 @@ public final class DnsClient implements AutoCloseable {
         return out.toByteArray();
     }
 
-    /** Reads the records behind the question; each name in them is a reference of two bytes. */
+    /** Parses the records after the question section. Each record's name must be a two-byte compression pointer. */
     private static Set<InetAddress> read(byte[] answer, int from) throws IOException {
         Set<InetAddress> addresses = new HashSet<>();
         int at = from;

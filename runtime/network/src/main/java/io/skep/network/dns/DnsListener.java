@@ -39,7 +39,7 @@ final class DnsListener implements AutoCloseable {
 
     /** Produces the responses. Called concurrently. */
     interface Handler {
-        /** Whether a client is answered at all. */
+        /** Whether queries from this client are allowed. */
         boolean accepts(InetAddress client);
 
         /** Returns the response for a local name, or null if the query must be forwarded. */
@@ -62,9 +62,9 @@ final class DnsListener implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Begins to listen at two bound sockets, which it closes in the end.
+     * Starts serving on two bound sockets, and takes ownership of them.
      *
-     * @param executor virtual threads
+     * @param executor must use virtual threads
      */
     DnsListener(DatagramChannel datagrams, ServerSocketChannel connections, Handler answers, ExecutorService executor) {
         this.datagrams = datagrams;
@@ -118,9 +118,10 @@ final class DnsListener implements AutoCloseable {
     }
 
     /**
-     * Goes on after a failure of a socket, as one is no end of it: the machine may be out of memory or descriptors.
+     * Logs a socket error and pauses before the retry. The error may be transient: the host may be out of memory or
+     * file descriptors.
      *
-     * @return false when the socket is closed
+     * @return false if the socket is closed or the thread is interrupted
      */
     private boolean recovers(Channel socket, IOException failure) {
         if (closed || !socket.isOpen()) {

@@ -96,7 +96,7 @@ final class DnsQuestion {
         }
         int bytesMax = DATAGRAM_BYTES;
         int after = at + 4;
-        // EDNS: the first additional record, whose class is how much the client takes at once.
+        // EDNS: the class field of the first additional record (OPT) is the client's maximum UDP payload size.
         if (unsignedShort(message, 10) > 0
                 && unsignedShort(message, 6) == 0
                 && unsignedShort(message, 8) == 0
@@ -226,7 +226,7 @@ final class DnsQuestion {
         byte[] header = new byte[HEADER_BYTES];
         header[0] = message[0];
         header[1] = message[1];
-        // A response; that recursion is desired is said back.
+        // Set the response flag (QR), and echo the query's recursion desired flag (RD).
         header[2] = (byte) (0x80 | (message[2] & 1) | (truncated ? 2 : 0));
         header[3] = (byte) (0x80 | code);
         header[5] = 1;

@@ -44,13 +44,13 @@ import org.slf4j.LoggerFactory;
 public final class LanDnsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanDnsServer.class);
     private static final int PORT = 53;
-    /** How long an answer may be kept: not longer than it takes to notice that a node is lost. */
+    /** The TTL of all records; no longer than it takes to detect a failed node. */
     private static final int TTL_SECONDS = 5;
 
     private static final long SAME_QUESTION_SECONDS = 15;
     private static final int IPV6_NEIGHBOURS = 64;
 
-    /** Networks whose addresses nobody has on the internet. */
+    /** Subnets that are not routed on the internet. */
     private static final List<Subnet> PRIVATE = List.of(
             Subnet.parse("10.0.0.0/8"),
             Subnet.parse("172.16.0.0/12"),
@@ -95,7 +95,7 @@ public final class LanDnsServer implements AutoCloseable {
                 PORT);
     }
 
-    /** @param port to listen at */
+    /** @param port the port to listen on */
     LanDnsServer(
             String domain,
             List<Subnet> clients,
@@ -114,7 +114,7 @@ public final class LanDnsServer implements AutoCloseable {
         directory = next;
     }
 
-    /** Answers at these addresses of the host from now on, and at no other. */
+    /** Listens on exactly these host addresses. */
     public synchronized void listen(List<InetAddress> addresses) {
         if (closed) {
             return;
@@ -228,7 +228,7 @@ public final class LanDnsServer implements AutoCloseable {
         public byte[] forward(DnsQuestion question, InetAddress client, boolean datagram) {
             List<InetSocketAddress> all = resolvers.get();
             if (all.stream().anyMatch(each -> each.getAddress().equals(client)) && isInFlight(question)) {
-                // It asks what it is asked.
+                // A forwarding loop: the upstream server has sent the query back.
                 return question.emptyResponse(DnsQuestion.REFUSED);
             }
             List<DnsForwarder.Server> others = new ArrayList<>();
@@ -239,7 +239,7 @@ public final class LanDnsServer implements AutoCloseable {
             }
             byte[] answer = forwardDeduplicated(question, others, datagram);
             boolean negative = (answer[3] & 0xf) == DnsQuestion.NO_SUCH_NAME || others.isEmpty();
-            // A client would keep for hours that there is no such name, as the rest of the world says.
+            // Use the short TTL: clients would cache the NXDOMAIN of public servers for hours.
             return negative && isBelowDomain(question.name())
                     ? question.negativeResponse(DnsQuestion.NO_SUCH_NAME, domain, TTL_SECONDS)
                     : answer;
@@ -288,7 +288,7 @@ public final class LanDnsServer implements AutoCloseable {
         return name.endsWith("." + domain);
     }
 
-    /** Returns a name without the domain; one without any dot is meant to be in it. */
+    /** Strips the domain from a name; empty for a name outside it. A single-label name counts as inside. */
     private Optional<String> nameInDomain(String name) {
         if (isBelowDomain(name)) {
             return Optional.of(name.substring(0, name.length() - domain.length() - 1));

@@ -18,7 +18,7 @@ import java.util.Set;
  * only service that has the name within its stack.
  */
 public final class LanDnsZone {
-    /** As many fit in every datagram; whoever tries more than that waits long. */
+    /** This many addresses fit in any UDP response, and a client would take too long to try more. */
     private static final int ADDRESSES_MAX = 8;
 
     private static final String ANY = "*";
@@ -57,7 +57,7 @@ public final class LanDnsZone {
         }
     }
 
-    /** @param own addresses of this node, which come first: it runs for certain */
+    /** @param own this node's addresses, which are listed first because it is certainly up */
     public LanDnsZone(List<Node> nodes, List<Service> services, List<InetAddress> own) {
         for (Node node : nodes) {
             add(Map.of(key(node.name()), new LinkedHashSet<>(node.addresses())));
@@ -75,7 +75,7 @@ public final class LanDnsZone {
             Set<InetAddress> places = orderedAddresses(service.nodes().orElse(entrances), own);
             service.aliases().forEach(each -> labelled.putIfAbsent(key(each), places));
             called.putIfAbsent(key(service.name()), places);
-            // Some programs take no underscore in the name of a host.
+            // Some clients reject underscores in host names.
             called.putIfAbsent(key(service.name()).replace('_', '-'), places);
             String prefix = service.stack() + "_";
             if (!service.stack().isEmpty() && service.name().startsWith(prefix)) {
@@ -100,7 +100,10 @@ public final class LanDnsZone {
         return name.toLowerCase(Locale.ROOT);
     }
 
-    /** Returns the addresses of nodes that run: this one first, then one of each other, then the rest. */
+    /**
+     * Returns the addresses of the ready nodes, or of all if none is ready: this node's first, then one per other node,
+     * then the rest.
+     */
     private static Set<InetAddress> orderedAddresses(List<Node> nodes, List<InetAddress> own) {
         List<Node> running = nodes.stream().filter(Node::ready).toList();
         List<Node> usable = running.isEmpty() ? nodes : running;

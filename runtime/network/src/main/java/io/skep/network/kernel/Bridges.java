@@ -33,7 +33,10 @@ public final class Bridges {
     private final String mark;
     private final SecureRandom random = new SecureRandom();
 
-    /** MAC addresses by bridge: one that is created again keeps it, as containers have it in their ARP caches. */
+    /**
+     * MAC addresses by bridge name. A recreated bridge keeps its address, because containers have it in their ARP
+     * caches.
+     */
     private final Map<String, String> bridgeMacs = new ConcurrentHashMap<>();
 
     /** @param mark the alias of created interfaces; unique among the engines of the host */
@@ -87,10 +90,10 @@ public final class Bridges {
                 () -> ensure(name, addresses, mtu, true, false));
     }
 
-    /** Returns the sysctls of a bridge with these addresses of the engine. */
+    /** Returns the sysctls that a bridge with these addresses needs. */
     public static List<Sysctl> sysctls(String name, List<Subnet> addresses) {
         List<Sysctl> sysctls = new ArrayList<>();
-        // Lets the host reach published ports by 127.0.0.1; the firewall keeps containers from the host's own.
+        // Lets the host reach published ports on 127.0.0.1. The firewall blocks containers from the host's loopback.
         sysctls.add(new Sysctl("ipv4/conf/" + name + "/route_localnet", "1"));
         if (addresses.stream().anyMatch(each -> !each.isIpv4())) {
             sysctls.add(new Sysctl("ipv6/conf/" + name + "/accept_ra", "0"));
@@ -204,7 +207,7 @@ public final class Bridges {
         });
     }
 
-    /** Deletes every link with the engine's mark that is not among those named. */
+    /** Deletes all interfaces that have the engine's mark, except these. */
     public void deleteOthers(Set<String> kept) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
@@ -223,7 +226,7 @@ public final class Bridges {
         return link.alias().equals(mark);
     }
 
-    /** Returns the subnets that this host can reach without its default routes, and those of its links. */
+    /** Returns the destinations of the host's routes, except default routes and routes through these interfaces. */
     public List<Subnet> subnetsInUse(Set<String> exceptLinks) throws IOException {
         return host.run(() -> {
             try (Netlink netlink = Netlink.open()) {
@@ -257,7 +260,7 @@ public final class Bridges {
         });
     }
 
-    /** Connects a container's namespace with a bridge. When it fails nothing is left. */
+    /** Connects a container's namespace to a bridge, and rolls back on failure. */
     public void addVeth(NetworkNamespace container, VethPair veth) throws IOException {
         Path file = Objects.requireNonNull(container.path());
         host.run(() -> {
@@ -272,10 +275,10 @@ public final class Bridges {
                         descriptor);
                 int index = netlink.require(veth.hostLink()).index();
                 netlink.setAlias(index, mark);
-                // Where the kernel filters in bridges too, a container gets to its own published port over its own
-                // link.
+                // Hairpin mode: with br_netfilter, a container's packets to its own published port return through the
+                // same bridge port.
                 netlink.configureBridgePort(index, true, veth.isolated());
-                // The end in the host needs no address, nor any of its own making.
+                // The host-side interface needs no address, not even an autoconfigured one.
                 set("ipv6/conf/" + veth.hostLink() + "/disable_ipv6", "1");
             } finally {
                 LinuxFiles.close(descriptor);
@@ -294,9 +297,9 @@ public final class Bridges {
     }
 
     /**
-     * Compares the bridge's end of a veth pair and restores it. The other end is the container's business.
+     * Compares and repairs the bridge side of a veth pair. The container side is left alone.
      *
-     * @param plug creates the pair again, with the container's routes
+     * @param plug recreates the pair and the container's routes
      */
     public void reconcile(NetworkDiff differences, String where, VethPair veth, NetworkDiff.Step plug)
             throws IOException {
@@ -336,7 +339,7 @@ public final class Bridges {
         });
     }
 
-    /** Gives a link of a container its addresses and sets it up. */
+    /** Assigns addresses to a container's interface and brings it up. */
     static void setUp(NetworkNamespace container, String link, List<Subnet> addresses) throws IOException {
         container.run(() -> {
             try (Netlink netlink = Netlink.open()) {
@@ -402,9 +405,7 @@ public final class Bridges {
         return six ? List.of(four, new Sysctl("ipv6/conf/all/forwarding", "1")) : List.of(four);
     }
 
-    /**
-     * Changes a setting of the thread's namespace; one that the kernel does not have, such as without IPv6, is none.
-     */
+    /** Sets a sysctl in the calling thread's namespace. A missing sysctl, as on a kernel without IPv6, is ignored. */
     private static void set(String name, String value) throws IOException {
         var _ = new Sysctl(name, value).set();
     }

@@ -133,7 +133,7 @@ public final class Conntrack {
     }
 
     private static boolean isEmpty(Netlink netlink) throws IOException {
-        // The response is flagged as one of several, so only the acknowledgement ends it.
+        // The response has the multipart flag, so only the acknowledgement marks its end.
         NetlinkMessage request =
                 new NetlinkMessage(GET_STATISTICS, Netlink.REQUEST | Netlink.ACKNOWLEDGE).netfilter(ANY_FAMILY, 0);
         for (ByteBuffer response : netlink.request(request, GET_STATISTICS)) {

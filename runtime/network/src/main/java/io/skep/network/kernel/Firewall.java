@@ -94,7 +94,7 @@ public final class Firewall {
     private long done;
     private List<String> allowedLinks = List.of();
 
-    /** What the kernel should have: the rules of the last {@link #apply}, or null without a table. */
+    /** The rules of the last {@link #apply}, or null if the table should not exist. */
     private @Nullable Rules applied;
 
     /**
@@ -194,7 +194,7 @@ public final class Firewall {
 
     static String text(String table, Rules rules) {
         StringBuilder text = new StringBuilder(1024);
-        // Declared first, so that it can be deleted even if it is not there.
+        // Declare the table first, so that the deletion succeeds even if it did not exist.
         text.append("table inet ").append(table).append("\ndelete table inet ").append(table);
         text.append("\ntable inet ").append(table).append(" {\n");
         text.append(" chain guard {\n  type filter hook prerouting priority raw; policy accept;\n");
@@ -224,7 +224,7 @@ public final class Firewall {
         line(text, "ip daddr 127.0.0.0/8 return");
         line(text, "fib daddr type local jump published");
         text.append(" }\n chain output {\n  type nat hook output priority -100; policy accept;\n");
-        // Of IPv6 the loopback cannot be routed to a bridge: a proxy of the engine answers there.
+        // The IPv6 loopback address cannot be routed to a bridge, so the userland proxy serves it.
         line(text, "ip6 daddr ::1 return");
         line(text, "fib daddr type local jump published");
         text.append(" }\n chain postrouting {\n  type nat hook postrouting priority srcnat; policy accept;\n");
@@ -240,7 +240,7 @@ public final class Firewall {
                 }
             }
         }
-        // A shorter way to a published port is none: there, nobody would translate back.
+        // Drop ICMP redirects: traffic of a published port that bypassed the host would miss the reverse NAT.
         text.append(" }\n chain redirects {\n  type filter hook output priority filter; policy accept;\n");
         for (Bridge bridge : rules.bridges()) {
             line(text, "oifname \"", bridge.name(), "\" icmp type redirect drop");

@@ -79,7 +79,7 @@ final class HostFirewall {
         planIptables("ip6tables", links, changes);
         for (LegacyIptables table : LegacyIptables.values()) {
             try {
-                // Where iptables is the legacy one, the table has its change already.
+                // If the default iptables is the legacy backend, this table's change is already planned.
                 if (host.run(table::isInUse) && !isDefault(table)) {
                     planIptables(table.program(), links, changes);
                 }
@@ -101,7 +101,7 @@ final class HostFirewall {
         return name.toUpperCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** A host that does not filter so is left as it is. */
+    /** Plans the change of the iptables FORWARD chain. A host that does not filter there gets no rules. */
     private void planIptables(String program, List<String> links, List<Change> changes) {
         try {
             String now = run("", program, "-w", "-S");
@@ -117,7 +117,7 @@ final class HostFirewall {
                 wanted.add("-A " + chain() + " -i " + link + " -j ACCEPT");
                 wanted.add("-A " + chain() + " -o " + link + " -j ACCEPT");
             }
-            // A firewall that starts anew may have taken the jump away, but not the chain.
+            // A firewall restart may have removed the jump but left the chain.
             boolean reached = now.lines().anyMatch(line -> line.equals("-A FORWARD -j " + chain()));
             if (filters
                     && !links.isEmpty()
@@ -141,7 +141,7 @@ final class HostFirewall {
                 batch.add("-X " + chain());
             }
             batch.add("COMMIT");
-            // The names end so for the older kind, too: iptables-legacy-restore.
+            // The legacy backend uses the same suffix: iptables-legacy-restore.
             changes.add(new Change(
                     program + " chain FORWARD",
                     String.join("\n", batch) + "\n",
@@ -167,7 +167,7 @@ final class HostFirewall {
                     chain = inChain.group(1);
                 } else if (line.contains("type filter hook forward ")
                         && !table.matches("(arp|bridge|netdev) .*")
-                        // Those of iptables.
+                        // Skip the chains that iptables manages.
                         && !(table.matches("ip6? filter") && chain.equals("FORWARD"))) {
                     String failure = planChain(table + " " + chain, line.contains("policy drop"), links, changes);
                     found = failure.isEmpty() ? found : failure;
@@ -184,7 +184,9 @@ final class HostFirewall {
         warning = found;
     }
 
-    /** Plans the change of one chain, if it needs one; returns why that is not possible, or nothing. */
+    /**
+     * Plans the change of one chain, if it needs one. Returns a warning if it cannot be changed, or the empty string.
+     */
     private String planChain(String chain, boolean dropsRest, List<String> links, List<Change> changes)
             throws IOException {
         String mark = " comment \"" + name + "\"";

@@ -78,10 +78,11 @@ public final class HostVxlanLink implements AutoCloseable {
     public record MarkedRoute(int mark, String link, InetAddress gateway) {}
 
     /**
-     * Creates the tunnel, or restores what is missing of it.
+     * Creates the VXLAN interface, or restores its missing parts.
      *
-     * @param addresses all of this host in it, including that of the kind
-     * @param encrypted whether a new link sends through IPsec; its kind must differ then, as it does by its MTU
+     * @param addresses all of this host's addresses on the interface, including the one in the spec
+     * @param encrypted whether a new interface sends through IPsec. A change takes effect only if the spec changes too,
+     *     which its MTU ensures
      */
     public static HostVxlanLink open(
             NetworkNamespace host, String name, Spec spec, List<Subnet> addresses, boolean encrypted)
@@ -99,7 +100,8 @@ public final class HostVxlanLink implements AutoCloseable {
                     add(netlink, name, spec, encrypted);
                 }
                 int index = netlink.require(name).index();
-                // What comes from other hosts is from clients that this one has other ways to.
+                // Loose reverse path filtering: tunneled packets come from clients that this host routes through other
+                // interfaces.
                 set("ipv4/conf/" + name + "/rp_filter", "2");
                 // Clients on this host may use 127.0.0.1.
                 set("ipv4/conf/" + name + "/route_localnet", "1");
@@ -143,7 +145,7 @@ public final class HostVxlanLink implements AutoCloseable {
         netlink.execute(message, "create VXLAN interface " + name + " (VNI " + spec.vni() + ")");
     }
 
-    /** Changes a setting, unless the kernel does not have it, such as without IPv6. */
+    /** Sets a sysctl. A missing one, as on a kernel without IPv6, is ignored. */
     private static void set(String name, String value) throws IOException {
         Path file = SETTINGS.resolve(name);
         if (Files.exists(file)) {

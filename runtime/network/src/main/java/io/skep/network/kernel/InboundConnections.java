@@ -14,7 +14,10 @@ public final class InboundConnections {
             List.of(Path.of("/proc/thread-self/net/tcp"), Path.of("/proc/thread-self/net/tcp6"));
     private static final int LISTEN = 10;
 
-    /** In all other states both sides have all that was sent: established, begun, and closed by one of them. */
+    /**
+     * ESTABLISHED, SYN_RECV, FIN_WAIT1, CLOSE_WAIT, LAST_ACK and CLOSING. In the other TCP states, both sides have
+     * received all data sent.
+     */
     private static final Set<Integer> OPEN = Set.of(1, 3, 4, 8, 9, 11);
 
     private InboundConnections() {}

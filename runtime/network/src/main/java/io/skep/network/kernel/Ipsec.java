@@ -32,7 +32,10 @@ import java.util.stream.Collectors;
  * <p>Not thread-safe.
  */
 public final class Ipsec {
-    /** Known to every engine: the mark of packets that are to be encrypted, and the owner of states. */
+    /**
+     * The firewall mark of packets to encrypt, and the request id (reqid) of the SAs. Docker Engine uses the same
+     * value.
+     */
     static final int MARK = 0xd0c4e3;
 
     /** The source ports of encrypted networks. Other VXLAN links use ephemeral ports, which begin at 1024 or above. */
@@ -70,7 +73,7 @@ public final class Ipsec {
 
     private static final String TABLE = "skep_encrypted";
 
-    /** Why a node has no encrypted networks. */
+    /** The error message for a node that cannot run encrypted networks. */
     public static final String UNSUPPORTED =
             "the kernel of this node has no ESP support; install the esp4 and gcm modules";
 
@@ -127,7 +130,10 @@ public final class Ipsec {
         this.host = host;
     }
 
-    /** Returns the keys as engines use them: they send with the middle one, which every node has already and still. */
+    /**
+     * Moves the primary key to the front. As in Docker Engine it is the middle one, which every node has during a
+     * rotation.
+     */
     public static List<Key> primaryFirst(List<Key> keys) {
         List<Key> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparingInt(Key::tag));
@@ -137,9 +143,9 @@ public final class Ipsec {
         return sorted;
     }
 
-    /** Returns whether the kernel encrypts packets, by having it try. */
+    /** Returns whether the kernel supports ESP, by adding and deleting a test SA. */
     public static boolean isSupported(NetworkNamespace host) {
-        // Of a network for examples, so it is nobody's.
+        // These addresses are reserved for documentation, so no real host has them.
         SecurityAssociation probe =
                 new SecurityAssociation(Subnet.address("192.0.2.1"), Subnet.address("192.0.2.2"), MARK);
         try {
@@ -158,7 +164,7 @@ public final class Ipsec {
     /**
      * Applies a configuration.
      *
-     * @param only whether to delete all other states and policies of engines
+     * @param only whether to delete all other SAs and policies that an engine created
      */
     public void apply(Config wanted, boolean only) throws IOException {
         host.run(() -> {
@@ -196,7 +202,7 @@ public final class Ipsec {
         var _ = NamespaceCommands.run(host, rules(wanted), "nft", "-f", "-");
     }
 
-    /** Compares the kernel's state with what {@link #apply} made it, and restores it. */
+    /** Compares the kernel with the state that {@link #apply} created, and repairs it. */
     public void compare(NftablesComparison comparison, Config wanted) throws IOException {
         String where = "encrypted networks";
         NetworkDiff differences = comparison.differences();
@@ -255,7 +261,7 @@ public final class Ipsec {
                     add(state, key),
                     "add IPsec state from " + Subnet.text(state.from()) + " to " + Subnet.text(state.to()));
         } catch (LinuxException e) {
-            // An engine beside this one has it; with the same number it has the same key.
+            // Another engine on this host may have added the SA. The same SPI implies the same key.
             if (e.errno() != LinuxException.EEXIST) {
                 throw e;
             }
@@ -276,7 +282,7 @@ public final class Ipsec {
         return new SecurityAssociation(from, to, spi(from, to, key.tag()));
     }
 
-    /** Returns the number that packets carry (SPI), which both ends work out for themselves. */
+    /** Returns the security parameter index (SPI), which both hosts derive independently. */
     static int spi(InetAddress from, InetAddress to, int tag) {
         ByteBuffer hashed = ByteBuffer.allocate(2 * ADDRESS_BYTES + 4)
                 .put(mapped(from))
@@ -333,7 +339,7 @@ public final class Ipsec {
         return (short) Netlink.family(address.getAddress());
     }
 
-    /** Limits of a state or policy: none. */
+    /** Writes infinite byte and packet limits for an SA or policy. */
     private static void unlimited(ByteBuffer body, int at) {
         for (int i = 0; i < 4; i++) {
             body.putLong(at + 8 * i, -1);
@@ -368,7 +374,7 @@ public final class Ipsec {
         return message(DELETE_STATE, body);
     }
 
-    /** Writes which packets a policy is for (struct xfrm_selector). */
+    /** Writes a policy's traffic selector (struct xfrm_selector). */
     private static ByteBuffer selected(ByteBuffer body, InetAddress from, InetAddress to, int port) {
         byte length = (byte) (8 * to.getAddress().length);
         address(body, 0, to);
@@ -388,11 +394,14 @@ public final class Ipsec {
         return body.put(42, (byte) 0).put(43, (byte) 0);
     }
 
-    /** Has packets encrypted by whichever state there is for their destination; without one the kernel drops them. */
+    /**
+     * Builds the fallback policy, which encrypts with any SA for the destination. Without an SA, the kernel drops the
+     * packet.
+     */
     private static NetlinkMessage requireEncryption(Policy policy) {
         ByteBuffer body = selectedBySourcePorts(body(168), policy);
         unlimited(body, SELECTOR_BYTES);
-        // Its priority: behind the policies that name a state.
+        // The priority: policies that name an SA take precedence.
         body.putInt(152, 1);
         body.put(160, (byte) OUT);
         return message(PUT_POLICY, body)
@@ -403,7 +412,7 @@ public final class Ipsec {
         return body(8).putInt(MARK).putInt(-1).array();
     }
 
-    /** Has marked packets encrypted by a state (struct xfrm_userpolicy_info and xfrm_user_tmpl). */
+    /** Builds the policy that encrypts marked packets with an SA (struct xfrm_userpolicy_info and xfrm_user_tmpl). */
     static NetlinkMessage policy(SecurityAssociation state, int port) {
         ByteBuffer body = selected(body(168), state.from(), state.to(), port);
         unlimited(body, SELECTOR_BYTES);
@@ -431,9 +440,9 @@ public final class Ipsec {
         return message(DELETE_POLICY, body).attribute(ATTRIBUTE_MARK, mark());
     }
 
-    // ---- what is there
+    // ---- kernel state
 
-    /** Whether a notification of this type says that states or policies are gone. */
+    /** Whether a notification of this type reports the removal of SAs or policies. */
     static boolean isRemoval(int type) {
         return type == DELETE_STATE || type == DELETE_POLICY || type == FLUSH_STATES || type == FLUSH_POLICIES;
     }
@@ -476,22 +485,22 @@ public final class Ipsec {
         return policies;
     }
 
-    // ---- packets
+    // ---- nftables rules
 
-    /** Returns the rules that have packets encrypted, and drop those that leave or come in the clear. */
+    /** Returns the nftables rules that mark packets for encryption, and drop inbound and outbound cleartext. */
     static String rules(Config wanted) {
         String family = family(wanted);
         String begin = "table %s %s\ndelete table %s %s\n".formatted(family, TABLE, family, TABLE);
         if (wanted.vnis().isEmpty()) {
             return begin;
         }
-        // Behind the headers of UDP, eight bytes, and half of that of VXLAN.
+        // The VNI is at bit 96: after the 8-byte UDP header and the first 4 bytes of the VXLAN header.
         String packets = "udp dport %d @th,96,24 { %s }"
                 .formatted(
                         wanted.port(),
                         new TreeSet<>(wanted.vnis())
                                 .stream().map(String::valueOf).collect(Collectors.joining(", ")));
-        // The routing mesh of an encrypted ingress network is known by these alone.
+        // Only the source ports identify the routing mesh traffic of an encrypted ingress network.
         String bySourcePorts =
                 "udp sport %d-%d udp dport %d".formatted(SOURCE_PORT_FIRST, SOURCE_PORT_LAST, wanted.port());
         return begin + """

@@ -31,7 +31,7 @@ public final class NamespaceCommands {
 
     private NamespaceCommands() {}
 
-    /** Whether this process recently fed rules to the one with that id. */
+    /** Whether the process id belongs to a command that this process recently piped rules to. */
     static boolean isOwnChild(long pid) {
         synchronized (WRITERS) {
             Long started = WRITERS.get(pid);
@@ -72,7 +72,7 @@ public final class NamespaceCommands {
 
     private static String finish(Process process, String input, String name) throws IOException {
         if (!input.isEmpty()) {
-            // Before it has its input, and so before the kernel reports its change.
+            // Record the process before it gets its input, and so before the kernel reports its change.
             remember(process.pid());
         }
         try (OutputStream to = process.getOutputStream()) {

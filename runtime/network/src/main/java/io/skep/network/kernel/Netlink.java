@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class Netlink implements AutoCloseable {
     static final int HEADER_BYTES = 16;
 
-    /** A flag of messages that are followed by others. */
+    /** NLM_F_MULTI: more messages follow. */
     private static final int MULTIPART = 2;
 
     private static final int RECEIVE_BYTES = 1 << 16;
@@ -332,7 +332,7 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
-    /** Deletes a link that may be gone already. */
+    /** Deletes an interface, if it exists. */
     public void delete(String name) throws IOException {
         Optional<Link> link = link(name);
         if (link.isPresent()) {
@@ -385,7 +385,7 @@ public final class Netlink implements AutoCloseable {
         return addressesWithout(0);
     }
 
-    /** Returns the addresses of all links that expire, as those from DHCP and router advertisements do. */
+    /** Returns all addresses with a limited lifetime, such as those from DHCP and router advertisements. */
     public List<InetAddress> leasedAddresses() throws IOException {
         return addressesWithout(IFA_F_PERMANENT).values().stream()
                 .flatMap(List::stream)
@@ -558,7 +558,7 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
-    /** Creates something that may exist already. */
+    /** Executes a create request, and ignores EEXIST. */
     private void create(NetlinkMessage message, String operation) throws IOException {
         try {
             execute(message, operation);

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 public final class NetworkDiff {
-    /** Mends what the engine makes on the host at each start. */
+    /** The suggested fix for host state that the engine recreates at each start. */
     public static final String RESTART_ENGINE = "restart skepd to recreate it; containers keep running";
 
-    /** Mends what a container gets when it starts. */
+    /** The suggested fix for state that is created when a container starts. */
     public static final String RESTART_CONTAINER =
             "restart the container; for a task, remove the container and the swarm replaces it";
 
@@ -60,7 +60,7 @@ public final class NetworkDiff {
     private boolean rulesetDiffers;
     private boolean incomplete;
 
-    /** @param containers names by the ids of containers */
+    /** @param containers container names by id */
     public NetworkDiff(Map<String, String> containers) {
         this(containers, true, null);
     }
@@ -81,7 +81,7 @@ public final class NetworkDiff {
         return new NetworkDiff(containers, ruleset, due);
     }
 
-    /** Whether this is a pass of the reconciler, which ignores all that is outside {@link #reconcile}. */
+    /** Whether this is a pass of the reconciler, which ignores differences found outside {@link #reconcile}. */
     public boolean isRepairing() {
         return due != null;
     }
@@ -107,7 +107,7 @@ public final class NetworkDiff {
         try {
             rulesetDiffers = false;
             damage = foundBy(check);
-            // nft reads and writes atomically, so the ruleset needs no second look.
+            // nft reads and writes atomically, so the ruleset need not be checked again.
             ruleset = false;
             if (!damage.isEmpty() && !rulesetDiffers) {
                 // The inventory may be older than the caller's lock, and a dump misses links while others are added.

@@ -98,7 +98,7 @@ public record NetworkInventory(
         }
     }
 
-    /** Whether packets for a destination are sent by a gateway. */
+    /** Whether there is a route to the destination via this gateway. */
     public boolean routes(Subnet destination, InetAddress gateway) {
         return routes.stream()
                 .anyMatch(each ->

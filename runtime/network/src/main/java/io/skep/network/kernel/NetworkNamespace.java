@@ -70,7 +70,7 @@ public final class NetworkNamespace {
     /** Whether a namespace is mounted on a file. */
     public static boolean existsAt(Path path) {
         try {
-            // All files of namespaces are on one device.
+            // All namespace files are on the same device (nsfs).
             return Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(OF_PROCESS, "unix:dev"));
         } catch (IOException e) {
             return false;
@@ -87,7 +87,7 @@ public final class NetworkNamespace {
         }
     }
 
-    /** Returns the file of the namespace, or nothing for that of this process. */
+    /** Returns the namespace's mount point, or null for the namespace of this process. */
     public @Nullable Path path() {
         return path;
     }
@@ -122,7 +122,7 @@ public final class NetworkNamespace {
         });
         boolean interrupted = false;
         try {
-            // The work is short and half of it is worse than none: an interrupt is kept for later.
+            // Defer interrupts: the work is short, and must not be left half done.
             while (true) {
                 try {
                     thread.join();

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 public final class NftablesComparison implements AutoCloseable {
-    /** Those that are told of one table; more would not be read. */
+    /** The most differences reported per table, to keep the output readable. */
     private static final int REPORTED_MAX = 5;
 
     private static final String ELEMENTS = "elements = { ";
     private static final Pattern PART = Pattern.compile("((?:chain|map|set) \\S+) \\{");
 
-    /** Targets in turn: with whom a table begins does not matter. */
+    /** Matches a round-robin rule. The comparison ignores which target comes first. */
     private static final Pattern ROUND_ROBIN = Pattern.compile("numgen inc mod \\d+ map \\{ (.*) }");
 
     private static final Pattern ROUND_ROBIN_ENTRY = Pattern.compile("\\d+ : (.*)");
@@ -35,7 +35,7 @@ public final class NftablesComparison implements AutoCloseable {
     private final NetworkDiff differences;
     private @Nullable NetworkNamespace scratch;
 
-    /** @param file for a namespace, which ends with this */
+    /** @param file the mount point of the scratch namespace, which is deleted on close */
     public NftablesComparison(Path file, NetworkDiff differences) {
         this.file = file;
         this.differences = differences;

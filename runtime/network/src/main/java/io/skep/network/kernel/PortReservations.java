@@ -106,7 +106,7 @@ public final class PortReservations {
         }
     }
 
-    /** Whether programs of this machine can speak SCTP, which few kernels have. */
+    /** Whether the kernel supports SCTP sockets, which few do. */
     public static boolean hasSctp() throws IOException {
         try {
             LinuxFiles.close(
@@ -125,9 +125,9 @@ public final class PortReservations {
     }
 
     /**
-     * Holds the first port of a range that can be had, at all these addresses.
+     * Reserves the first port of a range that is free on all these addresses.
      *
-     * @param first 0 for any that is free
+     * @param first 0 for any free port
      */
     public List<Reservation> reserve(String protocol, List<InetAddress> addresses, int first, int last)
             throws IOException {
@@ -157,13 +157,16 @@ public final class PortReservations {
             try {
                 return reserveAll(protocol, addresses, port);
             } catch (PortInUseException e) {
-                // The next one.
+                // Try the next port.
             }
         }
         throw new PortInUseException("all ports from " + range[0] + " to " + range[1] + " are in use", true);
     }
 
-    /** Whether a port could be held now. Unlike a failed {@link #reserve}, this searches no processes. */
+    /**
+     * Whether a port can be reserved now. Unlike a failed {@link #reserve}, this does not look up the process that uses
+     * it.
+     */
     public boolean isFree(String protocol, InetSocketAddress address) {
         try {
             reserve(protocol, address).close();
@@ -241,7 +244,7 @@ public final class PortReservations {
                         if (!protocol.equals("sctp")) {
                             throw e;
                         }
-                        // The host itself has no SCTP, so no program of it can take the port.
+                        // The kernel has no SCTP sockets, so no host process can take the port.
                         descriptor = -1;
                     }
                     default -> throw e;

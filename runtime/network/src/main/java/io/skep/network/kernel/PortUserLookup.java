@@ -17,10 +17,10 @@ public final class PortUserLookup {
     private static final int LOCAL_ADDRESS = 1;
     private static final int INODE = 9;
 
-    /** Before an IPv4 address of a socket that is one of IPv6. */
+    /** The prefix of an IPv4-mapped IPv6 address in /proc/net. */
     private static final String IN_IPV6 = "0000000000000000FFFF0000";
 
-    /** The answer for a port that this process has. */
+    /** The result for a port that this process has bound. */
     static final String OWN = "a container or service on this node that publishes it";
 
     private PortUserLookup() {}
@@ -54,7 +54,7 @@ public final class PortUserLookup {
         return Optional.empty();
     }
 
-    /** Whether a socket at an address as the kernel writes it keeps others from the wanted one. */
+    /** Whether a socket's local address, in /proc/net format, conflicts with the requested one. */
     static boolean conflictsWith(String local, InetSocketAddress wanted) {
         int colon = local.indexOf(':');
         if (colon < 0 || !local.substring(colon + 1).equals("%04X".formatted(wanted.getPort()))) {
@@ -68,7 +68,7 @@ public final class PortUserLookup {
                 || address.equals(IN_IPV6 + own);
     }
 
-    /** Writes an address as the kernel of a little-endian machine does: each four bytes in reverse. */
+    /** Formats an address as in /proc/net on a little-endian host: each four-byte word is reversed. */
     private static String hexadecimal(byte[] address) {
         StringBuilder text = new StringBuilder();
         for (int word = 0; word < address.length; word += 4) {
@@ -87,7 +87,7 @@ public final class PortUserLookup {
                 }
             }
         } catch (IOException | java.nio.file.DirectoryIteratorException e) {
-            // It has ended, or closed the file, or is another user's.
+            // The process has exited, has closed the descriptor, or belongs to another user.
         }
         return false;
     }

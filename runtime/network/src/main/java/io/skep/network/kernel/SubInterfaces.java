@@ -47,7 +47,7 @@ public final class SubInterfaces {
         }
     }
 
-    /** Gives a container such a link. When it fails nothing is left. */
+    /** Creates a macvlan or ipvlan interface in a container, and rolls back on failure. */
     public static void add(NetworkNamespace host, NetworkNamespace container, SubInterface subInterface)
             throws IOException {
         Path file = Objects.requireNonNull(container.path());

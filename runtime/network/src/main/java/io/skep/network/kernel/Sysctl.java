@@ -22,7 +22,7 @@ public record Sysctl(String name, String value) {
         }
     }
 
-    /** Sets the value; returns whether it was another one. */
+    /** Sets the value; returns whether it changed. */
     public boolean set() throws IOException {
         if (isSet()) {
             return false;

@@ -99,7 +99,7 @@ public final class VxlanLinks {
         });
     }
 
-    /** Has a new VXLAN link send from the UDP ports that {@link Ipsec} never lets out in the clear. */
+    /** Restricts a new VXLAN interface to the UDP source ports for which {@link Ipsec} requires encryption. */
     static void useEncryptedSourcePorts(NetlinkMessage message) {
         message.attribute(
                 VXLAN_SOURCE_PORTS,
@@ -143,7 +143,7 @@ public final class VxlanLinks {
                 neighbour(DELETE_NEIGHBOUR, 0, Netlink.AF_BRIDGE, link, OF_LINK_ITSELF)
                         .attribute(NEIGHBOUR_HARDWARE, bytes(peer.macAddress()))
                         .attribute(NEIGHBOUR_ADDRESS, peer.vtep().getAddress()));
-        // What the bridge has seen for itself would hold for minutes, also when the address is at this host by then.
+        // The bridge's learned FDB entry would last for minutes, even if the address moved to this host.
         deleteIfPresent(
                 netlink,
                 neighbour(DELETE_NEIGHBOUR, 0, Netlink.AF_BRIDGE, link, OF_BRIDGE)

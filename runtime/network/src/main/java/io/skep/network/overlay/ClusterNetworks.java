@@ -279,7 +279,10 @@ public final class ClusterNetworks implements AutoCloseable {
         return links;
     }
 
-    /** Returns the MTU that encapsulation leaves, or fails if the kernel would turn IPv6 off at that MTU. */
+    /**
+     * Returns the MTU minus the encapsulation overhead. Fails if the network has IPv6 and the kernel would disable it
+     * at that MTU.
+     */
     private int containerMtu(OverlayNetwork network, InetAddress dataAddress, boolean ipv6Underlay) throws IOException {
         int underlay = network.mtu() > 0 ? network.mtu() : pathMtu(dataAddress);
         int tunnelBytes = ipv6Underlay ? TUNNEL_BYTES_IPV6 : TUNNEL_BYTES;

@@ -29,7 +29,7 @@ public record EndpointAnnouncement(
         @Nullable InetAddress virtualAddress,
         List<ServiceNetwork.Port> ports,
         @Nullable InetAddress gatewayBridgeAddress) {
-    /** As Docker Engines write it. */
+    /** Docker Engine's placeholder for a missing address. */
     private static final String NO_ADDRESS = "<nil>";
 
     public EndpointAnnouncement {
@@ -43,7 +43,7 @@ public record EndpointAnnouncement(
         return new EndpointAnnouncement(name, names, "", "", Set.of(), null, List.of(), null);
     }
 
-    /** Returns what nodes tell each other of it. */
+    /** Returns the endpoint's gossip record. */
     EndpointRecord record(List<InetAddress> addresses) {
         return EndpointRecord.newBuilder()
                 .setName(name)

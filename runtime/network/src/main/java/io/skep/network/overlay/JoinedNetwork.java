@@ -46,7 +46,7 @@ final class JoinedNetwork {
     /** The announced records of these endpoints. */
     final Map<String, EndpointRecord> own = new HashMap<>();
 
-    /** Those of these endpoints whose record is enabled and has reached this node's load balancer. */
+    /** The local endpoints whose record is enabled and has reached this node's load balancer. */
     final Set<String> serving = new HashSet<>();
 
     /** The changeable service aliases of these endpoints. */
@@ -141,7 +141,10 @@ final class JoinedNetwork {
         return names;
     }
 
-    /** Returns all records; an orphaned task has a name only while no other one of its service has. */
+    /**
+     * Returns the records to serve in DNS. An orphaned task is included only if its service has no enabled task with a
+     * running daemon.
+     */
     private List<EndpointRecord> namedRecords() {
         List<EndpointRecord> named = new ArrayList<>(own.values());
         aliasRecords.values().forEach(each -> named.addAll(each.values()));

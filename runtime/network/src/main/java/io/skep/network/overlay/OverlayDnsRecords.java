@@ -58,9 +58,8 @@ final class OverlayDnsRecords {
     }
 
     /**
-     * Returns the addresses of a task's service, each with the task's own address that is behind it; none for a service
-     * whose names lead to the tasks. The IPv6 address of a service follows from its IPv4 address, so that nobody has to
-     * give it out.
+     * Maps each virtual IP of a task's service to the task's address; empty for DNS round robin. The IPv6 virtual IP is
+     * derived from the IPv4 one, so it needs no allocation.
      */
     static Map<InetAddress, InetAddress> backends(OverlayNetwork network, EndpointRecord record) {
         Optional<InetAddress> virtual = address(record.getVirtualIp());
@@ -78,7 +77,7 @@ final class OverlayDnsRecords {
         return backends;
     }
 
-    /** Returns all addresses of a container in its network, the one of IPv4 first. */
+    /** Returns an endpoint's addresses, IPv4 first. */
     static List<InetAddress> addresses(EndpointRecord record) {
         return Stream.concat(Stream.of(record.getEndpointIp()), record.getMoreEndpointIpsList().stream())
                 .flatMap(each -> address(each).stream())
@@ -94,7 +93,7 @@ final class OverlayDnsRecords {
         }
     }
 
-    /** Returns the addresses of a name in lower case, none when it is not known. */
+    /** Resolves a lower-case name; empty if it is unknown. */
     List<InetAddress> addresses(String name) {
         return List.copyOf(addresses.getOrDefault(name, Set.of()));
     }

@@ -29,10 +29,10 @@ final class OverlayEncryption {
     /** A file that exists while the kernel may have IPsec state of this process or a previous one. */
     private final Path marker;
 
-    /** The kernel's exact configuration. */
+    /** The last applied configuration if all other IPsec state was deleted with it; otherwise null. */
     private Ipsec.@Nullable Config exact;
 
-    /** The configuration that the kernel has at least. */
+    /** The last applied configuration. The kernel may have additional state. */
     private Ipsec.@Nullable Config applied;
 
     OverlayEncryption(NetworkNamespace host, Path directory) {
@@ -60,7 +60,7 @@ final class OverlayEncryption {
         apply(config, networks, true);
     }
 
-    /** @param only whether the kernel knows all other nodes of these networks, so that the rest can go */
+    /** @param only whether the peers of these networks are all known, so that other IPsec state can be deleted */
     private void apply(NodeNetworkConfig config, Collection<JoinedNetwork> networks, boolean only) throws IOException {
         List<JoinedNetwork> encrypted =
                 networks.stream().filter(each -> each.network.encrypted()).toList();

@@ -30,7 +30,10 @@ import java.util.stream.Collectors;
  * <p>Thread-safe; changes are serialized.
  */
 final class OverlayLinks implements AutoCloseable {
-    /** The alias of a tunnel with the source ports of encrypted networks, which cannot be set later. */
+    /**
+     * The alias of a VXLAN interface that uses the source ports of encrypted networks. They can be set only at
+     * creation.
+     */
     private static final String ENCRYPTED = "encrypted";
 
     private final NetworkNamespace host;
@@ -46,7 +49,7 @@ final class OverlayLinks implements AutoCloseable {
     /** Link indexes, by segment. */
     private final int[] tunnels;
 
-    /** Where the addresses of other hosts are, as the kernel was told. */
+    /** The remote peers that are programmed in the kernel, by IP address. */
     private final Map<InetAddress, VxlanLinks.Peer> peers = new HashMap<>();
 
     private OverlayLinks(
@@ -144,11 +147,11 @@ final class OverlayLinks implements AutoCloseable {
     }
 
     /**
-     * Connects a container's namespace with the network.
+     * Connects a container's namespace to the network.
      *
-     * @param hostLink name of the end at the bridge
-     * @param link name of the end in the container
-     * @param addresses in the network, with its prefixes
+     * @param hostLink name of the bridge-side interface
+     * @param link name of the container-side interface
+     * @param addresses the container's addresses, with their prefix lengths
      */
     void addVeth(NetworkNamespace container, String hostLink, String link, String hardware, List<Subnet> addresses)
             throws IOException {
@@ -174,7 +177,7 @@ final class OverlayLinks implements AutoCloseable {
 
     private record SegmentRoute(Subnet destination, InetAddress gateway) {}
 
-    /** Returns how a container in one segment gets to the others. */
+    /** Returns a container's routes from its own segment to the others. */
     private List<SegmentRoute> segmentRoutes(int own, List<Subnet> addresses) {
         List<SegmentRoute> ways = new ArrayList<>();
         for (int i = 0; i < network.segments().size(); i++) {
@@ -191,7 +194,9 @@ final class OverlayLinks implements AutoCloseable {
         return ways;
     }
 
-    /** Compares the kernel's state with the one for these containers, and restores the part outside of them. */
+    /**
+     * Compares the kernel with the desired state for these containers, and repairs the part outside their namespaces.
+     */
     void compare(NetworkDiff differences, Map<OverlayEndpoint, NetworkNamespace> containers) throws IOException {
         String where = "network " + network.name();
         if (!NetworkNamespace.existsAt(file)) {
@@ -233,7 +238,7 @@ final class OverlayLinks implements AutoCloseable {
         return vethPair(own, endpoint.hostLink(), endpoint.link(), endpoint.macAddress(), endpoint.addresses());
     }
 
-    /** Reports what is never repaired: the inside of containers, and links of others. */
+    /** Reports the differences that are never repaired: those inside containers, and unexpected interfaces. */
     private void compareRest(NetworkDiff differences, String where, Map<OverlayEndpoint, NetworkNamespace> containers)
             throws IOException {
         NetworkInventory there = differences.inventory(inside);
@@ -291,7 +296,7 @@ final class OverlayLinks implements AutoCloseable {
         throw new IOException("address " + Subnet.text(address) + " is not in any subnet of network " + network.name());
     }
 
-    // ---- containers of other hosts
+    // ---- remote peers
 
     /** Adds or replaces a remote peer. */
     synchronized void putPeer(VxlanLinks.Peer peer) throws IOException {
@@ -303,25 +308,25 @@ final class OverlayLinks implements AutoCloseable {
             removePeer(peer.address());
         }
         VxlanLinks.put(netlink, tunnels[segment(peer.address())], peer);
-        // The kernel has one host for a MAC address.
+        // The FDB has only one VTEP per MAC address.
         peers.replaceAll((address, other) -> other.macAddress().equals(peer.macAddress())
                 ? new VxlanLinks.Peer(address, peer.macAddress(), peer.vtep())
                 : other);
         peers.put(peer.address(), peer);
     }
 
-    /** Forgets an address of another host; it is no error when none is known. */
+    /** Removes a remote peer, if it exists. */
     synchronized void removePeer(InetAddress address) throws IOException {
         VxlanLinks.Peer peer = peers.remove(address);
         if (peer != null) {
-            // A container has one link for all its addresses.
+            // All addresses of an endpoint share one MAC address.
             boolean last =
                     peers.values().stream().noneMatch(each -> each.macAddress().equals(peer.macAddress()));
             VxlanLinks.remove(netlink, tunnels[segment(address)], peer, last);
         }
     }
 
-    /** Returns the addresses of other hosts that are known, also those that an engine before this one knew. */
+    /** Returns the addresses of the remote peers, including those that a previous process programmed. */
     synchronized Set<InetAddress> peerAddresses() {
         return Set.copyOf(peers.keySet());
     }
@@ -340,7 +345,7 @@ final class OverlayLinks implements AutoCloseable {
     /** Deletes the namespace of any overlay network. */
     static void delete(Path file) throws IOException {
         if (NetworkNamespace.existsAt(file)) {
-            // A namespace ends some time later, and until then no other tunnel could have the same identifier.
+            // The kernel destroys a namespace asynchronously, and its VNIs could not be reused until then.
             NetworkNamespace.at(file).run(() -> {
                 try (Netlink netlink = Netlink.open()) {
                     for (Netlink.Link link : netlink.links()) {

@@ -33,14 +33,17 @@ public record OverlayNetwork(
         return segments.isEmpty();
     }
 
-    /** What is before the IPv4 address; managers give out the lowest addresses of a subnet, which never come so far. */
+    /**
+     * The bits that precede an embedded IPv4 address. Managers allocate from the start of a subnet, and never reach
+     * this range.
+     */
     private static final BigInteger FOR_IPV4 = BigInteger.valueOf(0xffffL << 32);
 
     private static final int IPV6_PREFIX_MAX = 80;
 
     /**
-     * Returns the IPv6 address that stands for an IPv4 address in the subnet of another IPv6 address, such as
-     * fd00::ffff:a00:105 for 10.0.1.5; nothing when that subnet is too small.
+     * Embeds an IPv4 address in the IPv6 subnet of {@code neighbour}: 10.0.1.5 becomes fd00::ffff:a00:105. Empty if
+     * that subnet is too small.
      */
     Optional<InetAddress> mapToIpv6(InetAddress address, InetAddress neighbour) {
         return segments.stream()

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives the targets of data path probes from gossip state. */
 final class ProbedNodes {
-    /** A node's load balancer looks like a task that is not healthy yet. Either answers ICMP echo. */
+    /**
+     * The most ingress addresses to ping per node. Its load balancer cannot be distinguished from a task that is not
+     * healthy yet, but both reply to ICMP echo.
+     */
     private static final int ADDRESSES_MAX = 3;
 
     private ProbedNodes() {}

@@ -41,7 +41,7 @@ final class ReachabilityMonitor implements AutoCloseable {
     private volatile Set<InetAddress> unreachable = Set.of();
     private boolean runs;
 
-    /** @param changed called whenever other ones are silent */
+    /** @param changed called when the set of unreachable hosts changes */
     ReachabilityMonitor(Pinger echo, Runnable changed) {
         this.pinger = echo;
         this.changed = changed;

@@ -88,7 +88,7 @@ final class RemoteEndpoints {
         if (joined.network.ingress()) {
             bindings.peersChanged(joined);
         } else if (before != null && serviceRecord != null) {
-            // Its node may have left an address that is no longer reachable.
+            // The endpoint's node may have moved from an unreachable address to a new one.
             bindings.changed(joined, null, serviceRecord.value());
         }
     }

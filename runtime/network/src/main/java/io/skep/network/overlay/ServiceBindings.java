@@ -187,7 +187,7 @@ final class ServiceBindings {
         return remote.orphaned() || runsSkep(remote.owner());
     }
 
-    /** The members of gossip by name, this node too. */
+    /** Returns the gossip members by name, including this node. */
     Map<String, Gossip.Member> members() {
         return members;
     }
@@ -223,7 +223,7 @@ final class ServiceBindings {
         services.publish(serviceId, records.values().iterator().next().getServiceName(), tasks);
     }
 
-    /** Returns where a task is, or nothing until it is known how it is reached. */
+    /** Returns a task's location; empty until the address to reach it is known. */
     private Optional<ServiceNetwork.Location> locate(JoinedNetwork ingress, String endpoint) {
         RemoteEntry<EndpointRecord> remote = ingress.records.get(endpoint);
         if (remote == null) {

@@ -52,7 +52,7 @@ record PathFault(NodeCondition condition, boolean certain) {
         }
         String node = Subnet.text(peer.address());
         if (!blocked.isEmpty()) {
-            // All of them: this node's own firewall may block more than its outbound probes can show.
+            // List all ports: this node's own firewall may block more than its outbound probes can show.
             List<Port> ports = List.of(manager, GOSSIP_TCP, GOSSIP_UDP, vxlan);
             return fault(
                     node,

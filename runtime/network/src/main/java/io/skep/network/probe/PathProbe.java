@@ -40,7 +40,7 @@ final class PathProbe {
         SKIPPED,
         /** Nothing came back, or an ICMP error that a firewall and a missing host both cause. */
         NONE,
-        /** The port is closed, or a firewall says so. */
+        /** The port is closed, or a firewall rejected the probe. */
         REFUSED,
         /** The kernel accepted a connection, but no process answered. */
         CONNECTED,

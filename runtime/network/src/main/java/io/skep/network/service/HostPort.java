@@ -16,7 +16,7 @@ record HostPort(String protocol, @Nullable InetAddress address, int number) {
         return new HostPort(port.protocol(), port.address(), port.published());
     }
 
-    /** Returns such as {@code 8080/tcp} or {@code [::1]:53/udp}. */
+    /** Formats the port like {@code 8080/tcp} or {@code [::1]:53/udp}. */
     @Override
     public String toString() {
         String prefix = switch (address) {

@@ -60,7 +60,7 @@ final class IngressGateway {
         this.bridges = new Bridges(host, MARK);
     }
 
-    /** Returns the address that a task of the ingress network has for this host. */
+    /** Returns the address at which this host reaches a task through the gateway. */
     static InetAddress meshAddress(InetAddress ingress) {
         return RoutingMesh.meshAddress(ingress, BEHIND);
     }

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements service load balancing with nftables: virtual IPs in each container, and ingress ports on the host. */
 public final class KernelServiceNetwork implements ServiceNetwork {
-    /** Links of the host that published ports lead through. */
+    /** The host interfaces that carry routing mesh traffic. */
     public static final List<String> LINKS = List.of(RoutingMesh.LINK, IngressGateway.LINK);
 
-    /** What comes when it is closed, such as the end of a container, is for the next engine. */
+    /** Discards changes submitted after close, such as a container's exit; the next engine process applies them. */
     private final ExecutorService executor = new ThreadPoolExecutor(
             1,
             1,
@@ -35,7 +35,7 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     private final VipLoadBalancer addressesOfIpv6 = new VipLoadBalancer(true, executor);
     private final RoutingMesh mesh;
 
-    /** @param reservations of the ports of the host that this engine has */
+    /** @param reservations this engine's host port reservations */
     public KernelServiceNetwork(NetworkNamespace host, PortReservations reservations, NodeConditions conditions) {
         this.mesh = new RoutingMesh(host, reservations, conditions, executor);
     }
@@ -100,7 +100,7 @@ public final class KernelServiceNetwork implements ServiceNetwork {
 
     @Override
     public void compare(NftablesComparison comparison) throws IOException {
-        // What is inside a container is never repaired.
+        // The rules inside containers are never repaired.
         if (!comparison.differences().isRepairing()) {
             addresses.compare(comparison);
             addressesOfIpv6.compare(comparison);
@@ -122,7 +122,7 @@ public final class KernelServiceNetwork implements ServiceNetwork {
 
     @Override
     public void whenApplied(Runnable work) {
-        // Changes that were told are before it in the queue.
+        // The executor is sequential, so earlier changes are applied first.
         executor.execute(work);
     }
 

@@ -33,7 +33,7 @@ final class MeshPorts {
     private static final InetAddress ANY_IPV6 = InetAddress.ofLiteral("::");
     private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
 
-    /** The mesh carries only IPv4, so a port on an IPv6 address is relayed to one of these, which stands for it. */
+    /** The mesh carries only IPv4, so a port on an IPv6 address is relayed to a substitute address from this range. */
     private static final Subnet RELAY_TARGETS = Subnet.parse("127.250.0.0/16");
 
     /** @param translated the IPv4 address at which the kernel has to translate the port; 0.0.0.0 for all */
@@ -47,7 +47,7 @@ final class MeshPorts {
     /** The names of the services whose ports could not be bound. */
     private final Map<HostPort, String> conflicts = new HashMap<>();
 
-    /** Whether this host had each address that ports are bound to and that may come and go. */
+    /** For each bind address that can be added or removed, whether this host had it at the last update. */
     private final Map<InetAddress, Boolean> addresses = new HashMap<>();
 
     MeshPorts(NetworkNamespace host, PortReservations reservations, NodeConditions conditions) {
@@ -101,7 +101,9 @@ final class MeshPorts {
         return address == null || address.isLoopbackAddress() || addresses.computeIfAbsent(address, this::hasAddress);
     }
 
-    /** Binding any port costs less than listing the interfaces of all containers. */
+    /**
+     * Tests an address by binding an ephemeral port, which is cheaper than listing the interfaces of all containers.
+     */
     private boolean hasAddress(InetAddress address) {
         return reservations.isFree("udp", new InetSocketAddress(address, 0));
     }
@@ -122,7 +124,7 @@ final class MeshPorts {
                 || addresses.entrySet().stream().anyMatch(each -> hasAddress(each.getKey()) != each.getValue());
     }
 
-    /** Lets tools such as ss show the ports as served. */
+    /** Listens on the reserved sockets, so that tools such as ss show the ports. */
     void listen() throws IOException {
         for (Binding binding : held.values()) {
             for (Closeable each : binding.sockets()) {

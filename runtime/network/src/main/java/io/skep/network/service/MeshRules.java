@@ -96,7 +96,7 @@ final class MeshRules {
      */
     static String text(Ingress ingress, Subnet subnet) {
         InetAddress end = ingress.vtep();
-        // Tasks see this host's usual address, rather than its 127.0.0.1.
+        // Tasks see this host's data path address rather than 127.0.0.1.
         String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
         return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
                 .replace("LINK", RoutingMesh.LINK)

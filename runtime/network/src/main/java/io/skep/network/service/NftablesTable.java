@@ -86,7 +86,7 @@ final class NftablesTable {
         if (there && text.length() == before.length()) {
             return;
         }
-        // When this fails the kernel has what it had; the next change makes all of it anew.
+        // A failed transaction leaves the kernel unchanged, and the next update rewrites the whole table.
         there = false;
         var _ = NamespaceCommands.run(namespace, text.toString(), "nft", "-f", "-");
         there = true;

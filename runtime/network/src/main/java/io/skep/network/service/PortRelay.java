@@ -51,14 +51,14 @@ public final class PortRelay implements Closeable {
     private volatile InetSocketAddress target;
     private final Closeable listening;
 
-    /** How many there are; used by the thread of all relays alone. */
+    /** The number of open connections. Confined to the relay thread. */
     private int connections;
 
     /**
-     * Begins to pass on.
+     * Starts forwarding.
      *
-     * @param port its socket is the relay's from now on
-     * @param target where it goes, as the host reaches it
+     * @param port the reserved port; the relay takes ownership of its socket
+     * @param target the destination, as seen from the host's namespace
      */
     public PortRelay(NetworkNamespace host, PortReservations.Reservation port, InetSocketAddress target)
             throws IOException {
@@ -175,10 +175,10 @@ public final class PortRelay implements Closeable {
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
-            // A client may have said all before there is somebody to tell it.
+            // A client may shut down its output before the connection to the target is established.
             if (event == ChannelInputShutdownEvent.INSTANCE && other.isActive()) {
                 boolean over = ((DuplexChannel) other).isInputShutdown();
-                // Behind what is still on its way there.
+                // The empty write completes after all pending data has been flushed.
                 var _ = other.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> {
                     var _ = over ? other.close() : ((DuplexChannel) other).shutdownOutput();
                 });
@@ -196,7 +196,7 @@ public final class PortRelay implements Closeable {
         }
     }
 
-    /** Frees the port; connections that stand go on. */
+    /** Releases the port. Established connections continue. */
     @Override
     public void close() throws IOException {
         listening.close();

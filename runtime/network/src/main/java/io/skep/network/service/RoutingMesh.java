@@ -68,7 +68,7 @@ final class RoutingMesh {
     private static final String TABLE = "skep_mesh";
     private static final String WHERE = "ingress ports";
 
-    /** No network of a swarm has this one: managers count up from 4096. */
+    /** No swarm network has this VNI, because managers allocate upwards from 4096. */
     private static final int VNI = 0xfffffe;
 
     private static final int MTU = 1450;
@@ -76,10 +76,10 @@ final class RoutingMesh {
     private static final int BIND_RETRY_SECONDS = 1;
     private static final int BEHIND_TUNNEL = 250;
 
-    /** The other hosts themselves, as the last three bytes of their addresses tell them apart. */
+    /** The first byte of each host's tunnel address. The other three come from its data path address. */
     private static final int HOSTS = 252;
 
-    /** The first bits of all marks of the mesh; the others tell the host. */
+    /** The high bits of all firewall marks of the mesh. The remaining bits identify the host. */
     private static final int MARK = 0x50000000;
 
     private static final int MARK_MASK = 0xf0000000;
@@ -92,7 +92,7 @@ final class RoutingMesh {
 
     private static final int ZONE_MAX = 0xffff;
 
-    /** Where the rules are by which answers go back to the host that a connection came from. */
+    /** The priority of the policy routing rules that send replies back to the host that forwarded the connection. */
     private static final int RULE_PRIORITY = 5170;
 
     private record PublishedService(String name, Map<List<Port>, List<Task>> tasks) {}
@@ -103,12 +103,12 @@ final class RoutingMesh {
         final NftablesTable rules;
         final @Nullable IngressGateway stock;
 
-        /** Of the gateway bridge. */
+        /** The subnet of the gateway bridge. */
         final Subnet subnet;
 
         HostVxlanLink tunnel;
 
-        /** What the kernel was given last. */
+        /** The state that was last applied to the kernel. */
         DesiredState applied = new DesiredState();
 
         /** Whether the kernel may lack anything, as after a start or a repair. */
@@ -132,13 +132,13 @@ final class RoutingMesh {
     private final Executor executor;
     private final AtomicBoolean waiting = new AtomicBoolean();
 
-    /** What was told; held for a moment only. */
+    /** Guards the desired services and peers. Held only briefly. */
     private final Object stateLock = new Object();
 
     private final Map<String, PublishedService> services = new TreeMap<>();
     private Map<InetAddress, InetAddress> peers = Map.of();
 
-    /** Held by who changes what is in the kernel. */
+    /** Serializes changes to the kernel state. */
     private final ReentrantLock kernel = new ReentrantLock();
 
     private @Nullable IngressState joined;
@@ -237,7 +237,7 @@ final class RoutingMesh {
                 ingress.encrypted());
     }
 
-    /** This host's addresses in the tunnel: one among those of tasks, one among those of hosts. */
+    /** Returns this host's tunnel addresses: one in the task range and one in the host range. */
     private static List<Subnet> addresses(Ingress ingress) {
         return List.of(
                 new Subnet(
@@ -408,7 +408,7 @@ final class RoutingMesh {
         }
     }
 
-    /** Binds and releases host ports, and returns what follows for the kernel. */
+    /** Binds and releases host ports, and returns the resulting desired state. */
     private DesiredState desiredState(IngressState state) throws IOException {
         List<PublishedService> all;
         Map<InetAddress, InetAddress> hosts;
@@ -460,7 +460,7 @@ final class RoutingMesh {
         return wanted;
     }
 
-    /** Compares the kernel with what it was given last; the host reconciler also repairs it. */
+    /** Compares the kernel with the last applied state; the host reconciler also repairs it. */
     void compare(NftablesComparison comparison) throws IOException {
         NetworkDiff differences = comparison.differences();
         kernel.lock();
@@ -477,7 +477,7 @@ final class RoutingMesh {
             }
             IngressGateway stock = state.stock;
             if (stock != null) {
-                // First: the route of the hairpin mark depends on it.
+                // Repair the gateway first, because the route of the hairpin mark depends on it.
                 differences.reconcile("ingress gateway", () -> stock.compare(comparison), stock::connect);
             }
             differences.reconcile("routing mesh", () -> compare(comparison, state), () -> rebuild(state));
@@ -533,7 +533,7 @@ final class RoutingMesh {
                 .vtep();
     }
 
-    /** Writes everything again, whatever is left of it. */
+    /** Rewrites all kernel state of the mesh, regardless of its current condition. */
     private void rebuild(IngressState state) throws IOException {
         state.unknown = true;
         state.rules.invalidate();
@@ -671,7 +671,7 @@ final class RoutingMesh {
         return MARK | (number(tunnelEnd) & ~MARK_MASK);
     }
 
-    /** Returns an IPv4 address, or something of an IPv6 one that differs as well. */
+    /** Returns an IPv4 address as an integer, or the hash of an IPv6 address. */
     private static int number(InetAddress tunnelEnd) {
         byte[] bytes = tunnelEnd.getAddress();
         if (bytes.length == 16) {

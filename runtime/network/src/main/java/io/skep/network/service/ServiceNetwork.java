@@ -66,7 +66,7 @@ public interface ServiceNetwork extends AutoCloseable {
         }
     }
 
-    /** Returns when all services of its networks can be reached from the container. */
+    /** Installs a container's virtual IP rules, and returns once it can reach all services of its networks. */
     void attach(String container, Attachment attachment) throws IOException;
 
     /** Forgets a container, whose namespace may be gone. */
@@ -95,7 +95,7 @@ public interface ServiceNetwork extends AutoCloseable {
             String bridge,
             @Nullable NetworkNamespace balancer,
             boolean encrypted) {
-        /** In an ingress network without encryption. */
+        /** An attachment to an unencrypted ingress network. */
         public Ingress(
                 Subnet address,
                 InetAddress tunnelEnd,
@@ -112,7 +112,7 @@ public interface ServiceNetwork extends AutoCloseable {
     /** Stops the routing mesh and removes its kernel state. */
     void leaveIngress() throws IOException;
 
-    /** Sets the other nodes that run Skep: the advertised address of each, by its tunnel end. */
+    /** Sets the advertised addresses of the other Skep nodes, by data path address. */
     void peers(Map<InetAddress, InetAddress> advertised);
 
     /** The location of a task. */

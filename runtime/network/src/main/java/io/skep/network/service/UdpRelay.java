@@ -44,7 +44,7 @@ final class UdpRelay implements EpollIoHandle, Closeable {
     private static final int IDLE_SECONDS = 90;
     private static final int PACKET_BYTES_MAX = 65_535;
 
-    /** How many packets are read before others get their turn. */
+    /** The most packets to read before yielding the event loop. */
     private static final int PACKETS_AT_ONCE = 16;
 
     private final FileDescriptor socket;

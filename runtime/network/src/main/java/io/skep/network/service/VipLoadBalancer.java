@@ -60,7 +60,7 @@ final class VipLoadBalancer {
     private final Executor executor;
     private final Map<Service, List<Backend>> services = new ConcurrentHashMap<>();
 
-    /** Held by who changes rules. */
+    /** Serializes changes to the rules. */
     private final ReentrantLock kernel = new ReentrantLock();
 
     private final Map<String, AttachedContainer> containers = new HashMap<>();
@@ -83,7 +83,7 @@ final class VipLoadBalancer {
         kernel.lock();
         try {
             containers.put(container, attached);
-            // What an earlier engine left is replaced in the same step.
+            // The same transaction replaces any rules of a previous process.
             update(attached, services.keySet(), true);
         } finally {
             kernel.unlock();
@@ -179,7 +179,8 @@ final class VipLoadBalancer {
                 all = changed;
                 changed = new LinkedHashSet<>();
             }
-            // All at once: the kernel waits a few milliseconds in each change, for packets that are on their way.
+            // Update containers concurrently: in each transaction, the kernel waits a few milliseconds for packets in
+            // flight.
             try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
                 containers.forEach((container, attached) -> each.execute(() -> {
                     try {
@@ -223,7 +224,7 @@ final class VipLoadBalancer {
                 attached.known.put(service, now);
                 List<InetAddress> enabled = enabled(now);
                 if (before == null || !enabled(before).equals(enabled)) {
-                    // Each container begins with another one.
+                    // Each container starts its round robin at a different backend.
                     Collections.rotate(enabled, turn.getAndIncrement());
                     rules.put(service.address(), enabled, before != null);
                 }
@@ -258,14 +259,17 @@ final class VipLoadBalancer {
             done = true;
         } finally {
             if (!done) {
-                // The next change makes all of it again.
+                // The next update recreates the whole table.
                 attached.hasTable = false;
                 attached.known.clear();
             }
         }
     }
 
-    /** Whether a container has no rules for IPv6, which few need: to look is quicker than a change. */
+    /**
+     * Whether this is the IPv6 balancer and the container has no IPv6 rules. Few containers need them, and a lookup is
+     * faster than a transaction.
+     */
     private boolean hasNoRules(AttachedContainer attached) throws IOException {
         return six
                 && !attached.hasTable

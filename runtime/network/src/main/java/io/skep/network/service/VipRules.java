@@ -109,7 +109,7 @@ final class VipRules {
     private final Family family;
     private int maps;
 
-    /** @param six whether it is about the IPv6 addresses of services, which are in a table of their own */
+    /** @param six whether the rules are for IPv6 virtual IPs, which have a separate table */
     VipRules(boolean six) {
         family = six ? Family.IPV6 : Family.IPV4;
     }
@@ -121,7 +121,7 @@ final class VipRules {
      * @param ingress null if the container is not on that network
      */
     VipRules createTable(@Nullable IngressLink ingress, List<Port> ports) {
-        // Made first, so that it can be deleted even if it is not there.
+        // Create the table first, so that the deletion succeeds even if it did not exist.
         message(NEW_TABLE, Netlink.CREATE).attribute(1, TABLE);
         message(DELETE_TABLE, 0).attribute(1, TABLE);
         message(NEW_TABLE, Netlink.CREATE).attribute(1, TABLE);
@@ -135,8 +135,8 @@ final class VipRules {
                 .bigEndian(10, ++maps);
         hook(OUTPUT, HOOK_OUTPUT);
         rule(OUTPUT, () -> {
-            // Always true; but without a rule that asks for connections the kernel follows none, and asks no chain of
-            // this type. Refusals need that too.
+            // This match is always true, but enables conntrack, without which the kernel skips NAT chains. The reject
+            // rules depend on it too.
             expression("ct", () -> request.bigEndian(1, REGISTER).bigEndian(2, CONNECTION_DIRECTION));
             equal((byte) 0);
             payload(NETWORK_HEADER, family.destination, family.bytes);

@@ -97,7 +97,7 @@ final class LanDnsServerTest {
         return answer[3] & 0xf;
     }
 
-    /** Answers each question with one address, or that there is no such name. */
+    /** Starts an upstream server that responds to each query with one address or NXDOMAIN. */
     private DatagramSocket resolver(AtomicInteger asked) throws IOException {
         DatagramSocket socket = new DatagramSocket(0, HERE);
         resolvers.add(new InetSocketAddress(HERE, socket.getLocalPort()));

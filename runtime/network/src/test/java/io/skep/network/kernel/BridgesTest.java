@@ -65,7 +65,7 @@ final class BridgesTest {
         return container;
     }
 
-    /** Makes what the host's link leads to, with an address in the VLAN 50 if the kernel has VLANs. */
+    /** Creates the LAN behind the host's uplink, with an address in VLAN 50 if the kernel supports VLANs. */
     private NetworkNamespace lan() throws IOException {
         NetworkNamespace lan = NetworkNamespace.create(directory.resolve("lan"));
         String end = directory.resolve("lan").toString();
@@ -172,7 +172,7 @@ final class BridgesTest {
         run(host, "ip", "link", "add", "other0", "type", "bridge");
         bridges.ensure("skep0", List.of(Subnet.parse("172.24.0.1/16")), 0, true);
         plugged("a", "172.24.0.2/16", "fd00:5::2/64", false);
-        // As it is when it comes back, with other addresses.
+        // The engine restarts with different addresses.
         bridges.ensure("skep0", List.of(Subnet.parse("172.25.0.1/16")), 0, true);
         assertThat(run(host, "ip", "-4", "-o", "address", "show", "skep0"))
                 .contains("172.25.0.1/16")

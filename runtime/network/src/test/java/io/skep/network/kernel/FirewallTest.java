@@ -109,7 +109,7 @@ final class FirewallTest {
                         "-A SKEP-TEST -i skep0 -j ACCEPT",
                         "-A SKEP-TEST -o br-inside -j ACCEPT",
                         "-A SKEP-TEST -o skep-mesh -j ACCEPT");
-        // As a new engine finds it after the end of the one before.
+        // A restarted engine finds the rules of the previous one.
         new Firewall(host, "skep_test", wanted::get).apply();
         assertThat(run("iptables", "-S")).containsOnlyOnce("-j SKEP-TEST").containsOnlyOnce("-i skep0 -j ACCEPT");
         firewall.remove();

@@ -32,7 +32,7 @@ final class InboundConnectionsTest {
             Socket accepted = server.accept();
             assertThat(InboundConnections.areOpen(host)).isTrue();
             server.close();
-            // What is left is like a connection of the container to somebody else.
+            // Without the listening socket, the connection looks like an outbound one.
             assertThat(InboundConnections.areOpen(host)).isFalse();
             accepted.close();
             client.close();

@@ -74,7 +74,7 @@ final class IpsecTest {
                 Ipsec.NEW_STATE,
                 "0*56 c0a8380c 0*12 a63a5b4c 32000000 c0a8380b 0*12 " + UNLIMITED
                         + " 0*80 e3c4d000 02000000 0*8"
-                        // rfc4106(gcm(aes)), 160 bits with the salt, 64 to check
+                        // rfc4106(gcm(aes)), a 160-bit key including the salt, a 64-bit ICV
                         + " 60001200 72666334313036 2867636d286165732929 0*47 a0000000 40000000"
                         + " 000102030405060708090a0b0c0d0e0f a63a5b4c");
         assertSent(
@@ -98,7 +98,7 @@ final class IpsecTest {
         return new byte[] {8, 0, 0, 0, (byte) (network >> 16), (byte) (network >> 8), (byte) network, 0};
     }
 
-    /** Sends a packet as VXLAN has it, and returns whether it comes in. */
+    /** Sends a packet with a VXLAN header, and returns whether it arrives. */
     private static boolean arrives(DatagramSocket from, DatagramSocket to, int network) throws IOException {
         from.send(new DatagramPacket(packet(network), 8, new InetSocketAddress(OTHER, PORT)));
         try {
@@ -162,7 +162,7 @@ final class IpsecTest {
                 assertThat(arrives(from, to, 4097)).as("encrypted").isTrue();
                 assertThat(NamespaceCommands.run(one, "", "ip", "-s", "xfrm", "state"))
                         .contains("0xa63a5b4c", "0xed4f4c34", "rfc4106(gcm(aes))");
-                // A second look finds all as it is; without others nothing is left.
+                // Applying a configuration is idempotent, and one without peers removes everything.
                 new Ipsec(one).apply(paths(ONE, OTHER, 4097), true);
                 new Ipsec(one).apply(new Ipsec.Config(ONE, PORT, List.of(KEY), Set.of(), Set.of()), true);
                 assertThat(NamespaceCommands.run(one, "", "ip", "xfrm", "state"))

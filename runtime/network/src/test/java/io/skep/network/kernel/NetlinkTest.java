@@ -18,7 +18,7 @@ import net.jqwik.api.constraints.Size;
 final class NetlinkTest {
     private static final int LINK_NAME = 3;
 
-    /** Two messages, as requests have the form of answers. */
+    /** Returns two responses, built as requests because the format is the same. */
     private static byte[] messages() {
         byte[] one = new NetlinkMessage(16, 2)
                 .link(0, 7, 1, 0)
@@ -44,11 +44,11 @@ final class NetlinkTest {
 
     private static String attributes(NetlinkMessage message) {
         byte[] sent = message.finish(1);
-        // Behind the headers of the message and of the link.
+        // Skip the netlink header and struct ifinfomsg.
         return HexFormat.of().formatHex(sent, 32, sent.length);
     }
 
-    /** The values are those that the program ip sends: many kernels have no such links to try. */
+    /** Compares with the bytes that iproute2 sends, because many kernels lack these interface types. */
     @Example
     void subInterfaceRequestsMatchIproute2() throws IOException {
         assertThat(attributes(Netlink.vlan("d0.50", 3, 50)))

@@ -361,7 +361,7 @@ final class ClusterNetworksTest {
 
         hub.kill(hostOfOther);
         other.close();
-        // Nothing of its connections ends, and new ones go to tasks with a daemon if there are any.
+        // The orphaned task keeps its connections. New ones go to tasks with a running daemon, if there are any.
         assertThat(servicesOfOne.backends.get(VIRTUAL)).containsExactlyInAnyOrder(ofX, new Backend(atY, false));
         assertThat(one.addresses(WEB.id(), "tasks.shop")).containsExactly(ofX.address());
         assertThat(servicesOfOne.peers).containsExactly(hostOfOther);

@@ -13,7 +13,7 @@ final class FakePinger implements Pinger {
     private final Map<InetAddress, Integer> asked;
     private final List<InetAddress> answers = new ArrayList<>();
 
-    /** @param asked counts the questions */
+    /** @param asked counts the pings per host */
     FakePinger(Set<InetAddress> dead, Map<InetAddress, Integer> asked) {
         this.dead = dead;
         this.asked = asked;

@@ -31,12 +31,12 @@ final class GossipHub {
         return node;
     }
 
-    /** Ends a node without a word. */
+    /** Stops a node without a graceful leave. */
     void kill(InetAddress address) {
         for (Node dead : List.copyOf(nodes)) {
             if (dead.address.equals(address)) {
                 nodes.remove(dead);
-                // Who is there may be told before what is gone with it.
+                // The membership change may be reported before the node's entries are orphaned.
                 notifyMembers();
                 dead.entries
                         .values()
@@ -76,17 +76,17 @@ final class GossipHub {
 
         @Override
         public void setKeys(List<Key> keys) {
-            // Nothing here is secret.
+            // The fake does not encrypt.
         }
 
         @Override
         public void setSeeds(List<InetAddress> managers) {
-            // Everybody is known.
+            // The hub already knows all nodes.
         }
 
         @Override
         public void setDockerEngines(Supplier<List<InetAddress>> nodes) {
-            // Everybody is known.
+            // The hub already knows all nodes.
         }
 
         @Override

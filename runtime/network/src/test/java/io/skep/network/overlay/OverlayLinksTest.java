@@ -170,7 +170,7 @@ final class OverlayLinksTest {
                 }
                 assertThat(differences.repairs()).singleElement().returns(null, NetworkDiff.Repair::failure);
             }
-            // Without both, it would.
+            // Control: without both the policies and the rules, cleartext does leave.
             ipsec.apply(new Ipsec.Config(paths.local(), 4789, List.of(), Set.of(), Set.of()), true);
             assertThat(TestHosts.sh(one, "ip xfrm policy; nft list ruleset")).isBlank();
             assertThat(TestHosts.pings(a, "10.0.1.4")).isFalse();
@@ -197,7 +197,7 @@ final class OverlayLinksTest {
         assertThat(run(a, "ip", "-o", "link")).doesNotContain("eth0");
         again.delete();
         assertThat(NetworkNamespace.existsAt(directory.resolve("here"))).isFalse();
-        // Nothing is left that would stand in the way of the next.
+        // No leftover state prevents recreating the network.
         open(one, "here").close();
     }
 }

@@ -20,7 +20,7 @@ final class ReachabilityMonitorTest {
             new Pinger() {
                 @Override
                 public void ping(InetAddress host) {
-                    // The test gives the answers.
+                    // The test supplies the replies.
                 }
 
                 @Override
@@ -53,7 +53,7 @@ final class ReachabilityMonitorTest {
         assertThat(hosts.unreachable()).isEmpty();
     }
 
-    /** Such as after this node itself did nothing for a while. */
+    /** Replies are read late when this node itself has stalled, for example. */
     @Test
     void acceptsLateReply() throws IOException {
         hosts.setTargets(Set.of(HOST));

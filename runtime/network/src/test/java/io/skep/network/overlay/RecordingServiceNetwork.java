@@ -23,7 +23,7 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     volatile Set<InetAddress> peers = Set.of();
     volatile boolean inIngress;
 
-    /** Whether the kernel takes its time. */
+    /** Whether callbacks are held until {@link #finish}, to simulate a slow kernel update. */
     boolean isBusy;
 
     private final List<Runnable> waiting = new ArrayList<>();
@@ -76,7 +76,7 @@ final class RecordingServiceNetwork implements ServiceNetwork {
 
     @Override
     public void compare(NftablesComparison comparison) {
-        // It has nothing in the kernel.
+        // The fake has no kernel state.
     }
 
     @Override
@@ -93,7 +93,7 @@ final class RecordingServiceNetwork implements ServiceNetwork {
         }
     }
 
-    /** Does what waited. */
+    /** Runs the held callbacks. */
     void finish() {
         isBusy = false;
         waiting.forEach(Runnable::run);
@@ -102,6 +102,6 @@ final class RecordingServiceNetwork implements ServiceNetwork {
 
     @Override
     public void close() {
-        // What was told stays to be looked at.
+        // The recorded state stays available for assertions.
     }
 }

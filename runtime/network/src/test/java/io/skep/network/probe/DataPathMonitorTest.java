@@ -142,12 +142,12 @@ final class DataPathMonitorTest {
 
     @Test
     void aNodeThatIsDownOrBusyIsNoFault() {
-        // Powered off; gossip knows it, or not yet.
+        // The host is powered off; gossip has or has not noticed.
         assertThat(fault(false, Reply.NONE, Reply.NONE, Reply.NONE, Reply.SKIPPED))
                 .isEmpty();
         assertThat(fault(true, Reply.NONE, Reply.NONE, Reply.NONE, Reply.NONE))
                 .matches(each -> !each.orElseThrow().certain());
-        // Its daemon is stopped; gossip knows it, or not yet.
+        // Its daemon is stopped; gossip has or has not noticed.
         assertThat(fault(false, Reply.ANSWERED, Reply.REFUSED, Reply.NONE, Reply.SKIPPED))
                 .isEmpty();
         assertThat(fault(true, Reply.ANSWERED, Reply.REFUSED, Reply.NONE, Reply.NONE))

@@ -219,7 +219,7 @@ final class RoutingMeshTest {
         b.publish("s1", "web", Map.of(PORTS, List.of(here(2, true))));
         assertThat(machines.request("client", "fd00::1", 8080)).isEqualTo("task-b 10.0.0.1");
         assertThat(machines.request("a", "::1", 8080)).isEqualTo("task-b 10.0.0.1");
-        // A client that says nothing and tells so at once.
+        // A client that half-closes the connection immediately, without sending data.
         assertThat(machines.run("a", "busybox nc -w 5 ::1 8080")).isEqualTo("task-b 10.0.0.1\n");
         Path much = Files.writeString(
                 directory.resolve("much"), "head -c 3000000 /dev/zero | tr '\\0' x | busybox nc -w 5 ::1 8080 | wc -c");
@@ -386,7 +386,7 @@ final class RoutingMeshTest {
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             assertThat(connection.exchange("still there")).isEqualTo("still there");
-            // The engine ends; what it made works on, and the next one takes it over.
+            // The kernel state keeps working after the engine stops, and the next engine adopts it.
             a.close();
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
             a = mesh("a");
@@ -394,7 +394,7 @@ final class RoutingMeshTest {
             join(a, 1);
             assertThat(connection.exchange("again")).isEqualTo("again");
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-b");
-            // The task is gone: who has a connection to it learns that, and packets go to another one.
+            // Once the task is removed, its TCP connections fail and UDP flows move to another task.
             a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
             assertThatThrownBy(() -> connection.exchange("gone")).isInstanceOf(IOException.class);
             assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-a");
@@ -604,7 +604,7 @@ final class RoutingMeshTest {
             udp(from, "10.0.0.1", "stock 10.0.0.201");
         }
         assertThat(machines.request("a", "127.0.0.1", 8080)).isEqualTo("stock 10.0.0.201");
-        // The way into the ingress network is for published ports only, and there is none out of it.
+        // The gateway forwards only published ports into the ingress network, and no new connections out of it.
         assertThat(machines.isDropped("task-a", "251.0.0.150", 8080)).isTrue();
         machines.run("stock", "ip route add default via 10.0.0.201");
         assertThat(machines.isDropped("stock", "253.18.0.3", 80)).isTrue();

@@ -48,7 +48,7 @@ final class TestNamespaces implements AutoCloseable {
         return there;
     }
 
-    /** Runs a program, whose words have no spaces, and returns what it said. */
+    /** Runs a command, split at spaces, and returns its output. */
     String run(String machine, String command) throws IOException {
         return get(machine).run(() -> {
             Process process = new ProcessBuilder(command.split(" ", -1))
@@ -82,7 +82,6 @@ final class TestNamespaces implements AutoCloseable {
         }
     }
 
-    /** Makes a switch. */
     void bridge(String machine, String name, String... addresses) throws IOException {
         run(machine, "ip link add " + name + " type bridge");
         for (String address : addresses) {
@@ -91,7 +90,7 @@ final class TestNamespaces implements AutoCloseable {
         run(machine, "ip link set " + name + " up");
     }
 
-    /** Connects a machine with a bridge of another. */
+    /** Connects a namespace to a bridge in another one. */
     void plug(String machine, String link, String address, String to, String bridge) throws IOException {
         String other = link + "-" + machine;
         Path file = directory.resolve(machine);
@@ -103,7 +102,10 @@ final class TestNamespaces implements AutoCloseable {
         run(machine, "ip link set " + link + " up");
     }
 
-    /** Answers on TCP with its name and who asked, and then each line by itself; on UDP each packet so. */
+    /**
+     * Starts servers that send their name and the client's address for each TCP connection and UDP packet. The TCP
+     * server then echoes each line.
+     */
     void serve(String machine, int port) throws IOException {
         ServerSocket stream = get(machine).run(() -> new ServerSocket(port));
         DatagramSocket packets = get(machine).run(() -> new DatagramSocket(port));
@@ -155,7 +157,7 @@ final class TestNamespaces implements AutoCloseable {
         private final Socket socket;
         private final BufferedReader in;
 
-        /** Who answered, and which address it saw. */
+        /** The greeting: the server's name and the client address that it saw. */
         final String first;
 
         private Connection(Socket socket) throws IOException {
@@ -184,7 +186,7 @@ final class TestNamespaces implements AutoCloseable {
         });
     }
 
-    /** Returns who answered a new connection, and which address it saw. */
+    /** Opens a connection, and returns the server's name and the client address that it saw. */
     String request(String from, String address, int port) throws IOException {
         try (Connection connection = connect(from, address, port)) {
             return connection.first;

@@ -82,7 +82,7 @@ final class VipLoadBalancerTest {
         tasks(task(1, true), task(2, true), task(3, true));
         attach("client");
         assertThat(ask(9)).isEqualTo(Map.of("task1 10.9.0.2", 3L, "task2 10.9.0.2", 3L, "task3 10.9.0.2", 3L));
-        // One of another network is none of this container's.
+        // The container cannot reach the virtual IP of another network.
         addresses.put("other", InetAddress.ofLiteral("10.9.0.101"), List.of(task(1, true)));
         assertThatThrownBy(() -> machines.request("client", "10.9.0.101", 80)).isInstanceOf(IOException.class);
     }
@@ -120,7 +120,7 @@ final class VipLoadBalancerTest {
             tasks(task(1, false), task(2, true));
             assertThat(ask(4)).containsOnlyKeys("task2 10.9.0.2");
             assertThat(connection.exchange("still there")).isEqualTo("still there");
-            // As after the start of a new engine, which finds the rules of the one before.
+            // A restarted engine finds the rules of the previous one.
             VipLoadBalancer next = new VipLoadBalancer(false, Runnable::run);
             next.put("net", InetAddress.ofLiteral(SERVICE), List.of(task(1, false), task(3, true)));
             next.attach("client", new Attachment(machines.get("client"), Set.of("net"), null, List.of()));

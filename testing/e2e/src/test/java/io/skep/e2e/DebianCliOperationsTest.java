@@ -1,9 +1,0 @@
-package io.skep.e2e;
-
-/** Runs {@link OperationsTest} with the Docker CLI of Debian 12, which may be much older than the one on the PATH. */
-class DebianCliOperationsTest extends OperationsTest {
-    @Override
-    String cli() {
-        return "/usr/bin/docker";
-    }
-}

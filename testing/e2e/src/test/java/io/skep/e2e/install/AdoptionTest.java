@@ -1,0 +1,93 @@
+package io.skep.e2e.install;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.DebianHost;
+import io.skep.e2e.lab.HttpLoad;
+import io.skep.e2e.lab.LabRegistry;
+import java.io.IOException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/** Adopts an autolocked Docker swarm with one manager under traffic, and undoes that. Run by bin/cluster-faults. */
+@Tag("privileged")
+@Tag("slow")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
+final class AdoptionTest {
+    private static final String KEY = "--unlock-key-file key ";
+    private static final String DOCKER_FILES =
+            "cd /var/lib/docker; find swarm volumes -printf '%p %s %T@ %C@\\n' | sort | sha256sum";
+
+    @Test
+    void adoptsAndReturns() throws IOException, InterruptedException {
+        try (AdoptionLab swarm = new AdoptionLab("ado", 1)) {
+            swarm.createSwarm(true);
+            DebianHost manager = swarm.first();
+            String pinned = pinByDigest(swarm);
+            manager.shell("""
+                    docker network create --subnet 172.29.5.0/24 own
+                    docker run -d --name tool --network own --stop-timeout 0 bb:1 sleep 9999
+                    """).expect();
+
+            try (HttpLoad traffic = swarm.startTraffic()) {
+                assertThat(swarm.adopt(1, "--dry-run"))
+                        .contains(
+                                "blocker: the swarm is autolocked", "warning: container tool is not part of a service");
+                manager.shell("test ! -e /usr/lib/skep; test -z \"$(ls /var/lib/skep)\"")
+                        .expect();
+
+                swarm.adopt(0, KEY + "--yes");
+                String dockerFiles = manager.shell(DOCKER_FILES).expect();
+                swarm.assertWhole(true);
+                assertThat(swarm.docker("service ps pinned -f desired-state=running --format '{{.CurrentState}}'"))
+                        .startsWith("Running");
+                assertThat(swarm.docker("image inspect --format '{{.RepoDigests}}' bb:1"))
+                        .contains(pinned);
+                assertThat(swarm.docker("volume inspect --format '{{.Labels.kept}}' data"))
+                        .isEqualTo("yes");
+                assertThat(swarm.docker("network inspect --format '{{(index .IPAM.Config 0).Subnet}}' own"))
+                        .isEqualTo("172.29.5.0/24");
+                manager.shell("""
+                        grep -q 'ENCRYPTED PRIVATE KEY' /var/lib/skep/swarm/certificates/swarm-node.key
+                        systemctl start docker.service
+                        ! systemctl is-active docker.service
+                        """).expect();
+                swarm.inDatabase("echo after >>/data/rows");
+                swarm.docker("service create -q --no-resolve-image --name later --network shop --stop-signal KILL"
+                        + " --update-monitor 1ms --constraint node.role==worker bb:1 sleep 9999");
+                assertThat(manager.shell(DOCKER_FILES).expect()).isEqualTo(dockerFiles);
+
+                assertThat(swarm.adopt(0, KEY + "--undo --yes")).contains("/var/lib/skep/undone-");
+                swarm.assertWhole(false);
+                assertThat(swarm.docker("service ls --format '{{.Name}}'")).doesNotContain("later");
+                assertThat(swarm.inDatabase("cat /data/rows")).isEqualTo("before");
+                assertThat(manager.shell("cat /var/lib/skep/undone-*/engine/volumes/data/_data/rows")
+                                .expect())
+                        .isEqualTo("before\nafter");
+
+                traffic.stopAndJoin();
+                System.out.println("requests answered: " + traffic.answered);
+                assertThat(traffic.answered).hasPositiveValue();
+                assertThat(traffic.failures).isEmpty();
+            }
+        }
+    }
+
+    /** Runs a service on the manager whose image is named by the digest of a registry that is gone. */
+    private static String pinByDigest(AdoptionLab swarm) throws IOException, InterruptedException {
+        try (LabRegistry registry = new LabRegistry(swarm.lab.network())) {
+            String name = registry.address() + "/bb";
+            swarm.first()
+                    .shell("docker tag bb:1 " + name + "; docker push " + name)
+                    .expect();
+            String pinned = swarm.docker("image inspect --format '{{index .RepoDigests 0}}' " + name);
+            swarm.docker("service create -q --no-resolve-image --name pinned --constraint node.role==manager"
+                    + " --update-monitor 1ms --stop-signal KILL --restart-delay 1s " + pinned + " sleep 9999");
+            return pinned;
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package io.skep.e2e.install;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.DebianHost;
+import io.skep.e2e.lab.DebianLab;
+import io.skep.e2e.lab.ProvisionedLab;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/** The life of one cluster under {@code skep cluster}, on hosts with real sshd and systemd. */
+@Tag("privileged")
+@Tag("slow")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class ClusterApplyTest {
+    private static final String DOCKER_SETTINGS = "{\"max-concurrent-uploads\": 2}";
+
+    private final List<DebianHost> hosts = new ArrayList<>();
+    private final DebianLab lab;
+    private final ProvisionedLab laptop;
+
+    ClusterApplyTest() throws IOException {
+        lab = new DebianLab("cla");
+        laptop = new ProvisionedLab(lab);
+    }
+
+    @BeforeAll
+    void boot() {
+        CompletableFuture<Path> built = CompletableFuture.supplyAsync(DebianLab::packages, Thread::startVirtualThread);
+        hosts.addAll(lab.addBare(1, 2, 3, 4));
+        hosts.addAll(lab.addWithDocker(5));
+        // The package is found beside cluster.yaml.
+        lab.shell("cp " + built.join() + "/*.deb .").expect();
+        laptop.installSkep("skep-client.tar.gz");
+        host(5).shell("echo '" + DOCKER_SETTINGS + "' >/etc/docker/daemon.json").expect();
+    }
+
+    @AfterAll
+    void close() {
+        lab.close();
+    }
+
+    private DebianHost host(int number) {
+        return hosts.get(number - 1);
+    }
+
+    private String name(int number) {
+        return host(number).name();
+    }
+
+    private List<String> daemonStarts() {
+        return hosts.stream()
+                .map(host -> host.shell("systemctl show --value -p InvocationID skepd docker")
+                        .expect())
+                .toList();
+    }
+
+    @Test
+    @Order(1)
+    void buildsAClusterFromNothingAfterAnInterruptedRun() {
+        laptop.run(
+                0,
+                "skep cluster init %s %s %s pi@%s %s".formatted(name(1), name(2), name(3), host(4).address(), name(5)));
+        assertThat(laptop.run(0, "skep cluster plan"))
+                .contains(
+                        name(1) + ": create the cluster",
+                        name(2) + ": join as a manager",
+                        name(5) + ": join as a worker");
+        assertThat(host(1).shell("test ! -e /usr/lib/skep -a ! -e /etc/skep/certs")
+                        .status())
+                .isZero();
+
+        laptop.killApplyAt("joining as a manager", "");
+        String output = laptop.apply(0, "");
+
+        assertThat(output.lines().filter(line -> line.contains("ready: runs tasks; overlay network")))
+                .hasSize(5);
+        assertThat(output.lines().filter(line -> line.endsWith("and routing mesh work")))
+                .as("Docker's routing mesh needs IPVS")
+                .hasSize(Files.exists(Path.of("/proc/net/ip_vs")) ? 5 : 4);
+        assertThat(laptop.nodes())
+                .containsExactly(
+                        name(1) + " Ready manager",
+                        name(2) + " Ready manager",
+                        name(3) + " Ready manager",
+                        name(4) + " Ready",
+                        name(5) + " Ready");
+        assertThat(laptop.docker("service ls -q") + laptop.docker("network ls -q --filter label=io.skep.cluster.probe"))
+                .isEmpty();
+        assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
+        assertThat(laptop.run(0, lab.network().cli() + " --context home-" + name(5) + " info --format '{{.Name}}'"))
+                .isEqualTo(name(5));
+        assertThat(host(5).shell("cat /etc/docker/daemon.json").expect())
+                .contains("max-concurrent-uploads", "tlsverify", "max-size");
+        String caKey =
+                lab.shell("sed -n 3p .skep/clusters/home/certs/ca-key.pem").expect();
+        assertThat(host(1).shell("grep -rqF -e '" + caKey + "' /etc/skep /var/lib/skep-cluster")
+                        .status())
+                .isEqualTo(1);
+    }
+
+    @Test
+    @Order(2)
+    void changesNothingTheSecondTime() {
+        List<String> before = daemonStarts();
+
+        assertThat(laptop.apply(0, "")).startsWith("No changes.");
+
+        assertThat(daemonStarts()).isEqualTo(before);
+        assertThat(laptop.run(0, "skep cluster status")).containsPattern(name(5) + " +worker +docker \\S+ +ready");
+    }
+
+    @Test
+    @Order(3)
+    void changesRolesAndLabelsAndPrunesOnlyOnRequest() throws IOException {
+        laptop.write(
+                "",
+                "address: " + name(1) + ", role: worker, labels: {note: \"$(touch /hacked); it's\"}",
+                "address: " + name(2) + ", role: manager, daemon: {labels: [\"a='; touch /hacked #\"]}",
+                "address: pi@" + host(4).address() + ", role: manager",
+                "address: " + name(5) + ", engine: docker");
+        assertThat(laptop.run(0, "skep cluster plan"))
+                .contains("node " + name(3), "is not in the file")
+                .doesNotContain("drain");
+
+        laptop.apply(0, "--prune");
+
+        assertThat(laptop.nodes())
+                .containsExactly(
+                        name(1) + " Ready", name(2) + " Ready manager", name(4) + " Ready manager", name(5) + " Ready");
+        assertThat(laptop.docker("node inspect --format '{{.Spec.Labels.note}}' " + name(1)))
+                .isEqualTo("$(touch /hacked); it's");
+        assertThat(laptop.docker("info --format '{{.Labels}} {{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'"))
+                .isEqualTo("[a='; touch /hacked #] 5s");
+        assertThat(host(2).shell("test -e /hacked").status()).isEqualTo(1);
+    }
+
+    @Test
+    @Order(4)
+    void resetAsksFirstAndKeepsVolumes() {
+        host(1).dockerAsRoot("volume", "create", "kept").expect();
+        String volume = host(1).dockerAsRoot("volume", "inspect", "-f", "{{.Mountpoint}}", "kept")
+                .expect();
+        host(1).shell("echo row >" + volume + "/data").expect();
+        assertThat(laptop.run(1, "echo yes | skep cluster reset")).contains("nothing was changed");
+        assertThat(laptop.nodes()).hasSize(4);
+
+        laptop.run(0, "echo home | skep cluster reset");
+
+        assertThat(host(1).shell(
+                                "test ! -e /usr/lib/skep -a ! -e /var/lib/skep/swarm -a ! -e /etc/skep/certs/server-key.pem\n"
+                                        + "find /var/lib/skep -name data -type f -exec cat {} +")
+                        .expect())
+                .isEqualTo("row");
+        assertThat(host(5).shell("tr -d ' \\n' </etc/docker/daemon.json").expect())
+                .isEqualTo(DOCKER_SETTINGS.replace(" ", ""));
+        assertThat(host(5).dockerAsRoot("info", "--format", "{{.Swarm.LocalNodeState}}")
+                        .expect())
+                .isEqualTo("inactive");
+        assertThat(laptop.run(0, lab.network().cli() + " context ls -q")).isEqualTo("default");
+    }
+}

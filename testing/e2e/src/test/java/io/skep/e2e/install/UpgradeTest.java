@@ -1,0 +1,302 @@
+package io.skep.e2e.install;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.EngineKind;
+import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.HttpLoad;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A rolling upgrade of three managers from the last release, under traffic and with all features in use. */
+@ExtendWith(FailureDiagnostics.class)
+class UpgradeTest {
+    private static final String RELEASE = "dc20863";
+    private static final String SERVER =
+            "mkdir /www; hostname >/www/name; httpd -f -p 80 -h /www & trap 'kill $!; exit 0' TERM; wait";
+    private static final String[] PIN_VOLUMES = {"volume", "policy", "pinned"};
+    private static final String[] NEW_GRANT = {
+        "access", "grant", "anna", "operator", "--stack", "shop", "--allow", "ulimit:rtprio"
+    };
+
+    private final Lab lab = new Lab("upgr");
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final Set<LabHost> upgraded = ConcurrentHashMap.newKeySet();
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    private static String releasedSkepd() {
+        Path directory = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("skep-" + RELEASE);
+        return Shell.run(
+                        Duration.ofMinutes(15),
+                        Map.of(),
+                        List.of(System.getProperty("skep.home") + "/bin/lib/released", RELEASE, directory.toString()))
+                .expect();
+    }
+
+    @Test
+    void managersAreUpgradedOneAtATimeWithoutLosingARequest() throws Exception {
+        String released = releasedSkepd();
+        form(released);
+        LabHost first = lab.host(1);
+        LabHost second = lab.host(2);
+        LabHost third = lab.host(3);
+
+        // The release has a bug that ConntrackTest pins: it may drop a connection that reuses a client port.
+        try (HttpLoad load = new HttpLoad(lab.hosts(), host -> !upgraded.contains(host))) {
+            upgrade(second);
+            useFeatures("a", second, first);
+            assertThat(second.skep(NEW_GRANT).expectFailure())
+                    .contains("needs feature level 3", "upgrade Skep on upgr1 (level 2), upgr3 (level 2)");
+
+            // The first manager led; now either release may.
+            upgrade(first);
+            useFeatures("b", third, first);
+            assertThat(first.skep(NEW_GRANT).expectFailure()).contains("upgrade Skep on upgr3 (level 2)");
+            assertThat(first.skep(PIN_VOLUMES).expectFailure())
+                    .contains("pinning volumes needs feature level 4", "upgrade Skep on upgr3 (level 2)");
+            for (String kind : List.of("pinned", "shared")) {
+                assertThat(createWithVolume(first, kind).expectFailure())
+                        .contains("the volume label io.skep.volume needs feature level 4");
+            }
+            assertThat(configureBackups(first).expectFailure()).contains("a backup repository needs feature level 4");
+            assertThat(useServiceFeatures(first))
+                    .allSatisfy(result -> assertThat(result.expectFailure()).contains("needs feature level 4"));
+            assertThat(createJobWithLabel(first, "io.skep.network-mode=none").expectFailure())
+                    .contains("the label io.skep.network-mode needs feature level 5");
+            assertThat(deployProject(first).expectFailure()).contains("failed to ship ./conf", "feature level 5");
+
+            upgrade(third);
+            load.stopAndJoin();
+            assertThat(load.failures).isEmpty();
+            assertThat(load.answered).hasValueGreaterThan(100);
+        }
+        assertThat(third.docker("secret", "ls", "--format", "{{.Name}}").lines())
+                .containsExactlyInAnyOrder("secret-a", "secret-b");
+
+        // No feature of the new level is in use yet.
+        replace(third, released);
+        replace(third, EngineKind.skepd());
+
+        first.skep(NEW_GRANT).expect();
+        first.skep(PIN_VOLUMES).expect();
+        swarm.createService(first, "store", "--mount", "src=data,dst=/data");
+        swarm.awaitRunning(third, "store", 1);
+        createWithVolume(first, "shared").expect();
+        configureBackups(first).expect();
+        assertThat(third.skep("volume", "ls").expect())
+                .containsPattern("data +pinned +upgr[123] +current")
+                .containsPattern("shared +shared +- +unassigned");
+        assertThat(third.skep("backup", "status").expect()).contains(lab.state() + "/repository");
+        useServiceFeatures(first).forEach(Shell.Result::expect);
+        assertThat(third.skep("secret", "versions", "secret-a").expect()).containsPattern("(?m)^2 ");
+        assertThat(third.skep("job", "ls").expect()).contains("0 0 29 2 *");
+        deployProject(first).expect();
+        assertThat(third.docker("service", "logs", "--raw", "app_job").expect()).isEqualTo("shipped");
+        downgradesAreRefused(third, released);
+    }
+
+    private Shell.Result deployProject(LabHost manager) throws IOException {
+        Files.writeString(
+                Files.createDirectories(lab.state().resolve("app/conf")).resolve("word"), "shipped\n");
+        Path file = Files.writeString(lab.state().resolve("app/compose.yaml"), """
+                services:
+                  job: {image: "bb:1", command: cat /conf/word, volumes: ["./conf:/conf:ro"], deploy: {mode: replicated-job}}
+                """);
+        return manager.skep("stack", "deploy", "--resolve-image=never", "-c", file.toString());
+    }
+
+    /** Rotates a secret, sets a node policy, and creates a service with each kind of label. */
+    private List<Shell.Result> useServiceFeatures(LabHost manager) throws IOException {
+        Path content = Files.writeString(lab.state().resolve("rotated"), "second version");
+        return List.of(
+                manager.skep("secret", "rotate", "--detach", "secret-a", content.toString()),
+                manager.skep("node", "policy", "--remove-down-after=36h"),
+                createJobWithLabel(manager, "io.skep.schedule=0 0 29 2 *"),
+                createJobWithLabel(manager, "io.skep.depends-on=web"),
+                createJobWithLabel(manager, "io.skep.shm-size=1m"));
+    }
+
+    private static Shell.Result createJobWithLabel(LabHost manager, String label) {
+        return manager.docker(
+                "service",
+                "create",
+                "--detach",
+                "--no-resolve-image",
+                "--mode=replicated-job",
+                "--label",
+                label,
+                "bb:1",
+                "true");
+    }
+
+    private static Shell.Result createWithVolume(LabHost manager, String kind) {
+        String mount = "--mount=src=" + kind + ",dst=/data,volume-label=io.skep.volume=" + kind;
+        return manager.docker("service", "create", "--detach", "--no-resolve-image", mount, "bb:1");
+    }
+
+    private Shell.Result configureBackups(LabHost manager) throws IOException {
+        Path password = Files.writeString(lab.state().resolve("password"), "correct horse battery");
+        return manager.skep(
+                "backup",
+                "configure",
+                "--repository=" + lab.state() + "/repository",
+                "--password-file=" + password,
+                "--every=0");
+    }
+
+    private void form(String skepd) {
+        for (int i = 1; i <= 3; i++) {
+            LabHost host = lab.add(i);
+            host.startRelease(skepd);
+            host.load(lab.image());
+            if (i == 1) {
+                // Other tests share the processors, and a restart must not count as a lost node.
+                swarm.init(host, "--dispatcher-heartbeat", "30s");
+            } else {
+                swarm.join(host, "manager");
+            }
+        }
+        LabHost first = lab.host(1);
+        first.docker(
+                        "service",
+                        "create",
+                        "--detach",
+                        "--no-resolve-image",
+                        "--name=web",
+                        "--replicas=3",
+                        "--publish=" + HttpLoad.PORT + ":80",
+                        "--health-cmd=wget -q -O /dev/null http://127.0.0.1/name",
+                        "--health-interval=1s",
+                        "--update-order=start-first",
+                        "--update-parallelism=0",
+                        "--update-monitor=1s",
+                        "bb:1",
+                        "sh",
+                        "-c",
+                        SERVER)
+                .expect();
+        swarm.awaitRunning(first, "web", 3);
+        lab.hosts().forEach(host -> HttpLoad.awaitServers(host, 3));
+    }
+
+    private void upgrade(LabHost host) {
+        replace(host, EngineKind.skepd());
+        upgraded.add(host);
+    }
+
+    private void replace(LabHost host, String skepd) {
+        host.stop();
+        host.startRelease(skepd);
+        Await.untilEquals(
+                host.name() + " is a manager again",
+                LabSwarm.SOON,
+                "active true",
+                () -> host.docker("info", "-f", "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}")
+                        .expect());
+        swarm.assertAllReady(host);
+    }
+
+    /** Uses each feature through one manager, and checks its effect through a manager of the other release. */
+    private void useFeatures(String round, LabHost one, LabHost other) throws IOException {
+        Path context = Files.createDirectory(lab.state().resolve(round));
+        Path data = Files.writeString(context.resolve("data"), round);
+        Files.writeString(context.resolve("Dockerfile"), "FROM bb:1\nCOPY data /built\n");
+        String image = "localhost:5000/app:" + round;
+        one.skep("registry", "up").expect();
+        one.docker("build", "-q", "-t", image, context.toString()).expect();
+        Await.until(
+                "the registry takes the image",
+                LabSwarm.SOON,
+                () -> one.docker("push", "-q", image).status() == 0,
+                () -> one.docker("push", image).err());
+        one.docker("secret", "create", "secret-" + round, data.toString()).expect();
+        one.docker("config", "create", "config-" + round, data.toString()).expect();
+        one.docker("network", "create", "-d", "overlay", "net-" + round).expect();
+        one.docker("service", "update", "--detach", "--network-add=net-" + round, "web")
+                .expect();
+        one.skep("access", "grant", "viewer-" + round, "viewer").expect();
+        one.skep("access", "enable").expect();
+        one.skep("net", "rotate-keys").expect();
+        Await.untilEquals(
+                "the update has completed",
+                LabSwarm.SOON,
+                "completed",
+                () -> other.docker("service", "inspect", "-f", "{{with .UpdateStatus}}{{.State}}{{end}}", "web")
+                        .expect());
+
+        other.docker(
+                        "service",
+                        "create",
+                        "--quiet",
+                        "--name=job-" + round,
+                        "--mode=global-job",
+                        "--restart-delay=1s",
+                        "--network=net-" + round,
+                        "--secret=source=secret-" + round + ",target=/secret",
+                        "--config=source=config-" + round + ",target=/config",
+                        image,
+                        "sh",
+                        "-c",
+                        "timeout 5 wget -q -O /dev/null http://web/name && cat /built /secret /config && echo")
+                .expect();
+        assertThat(one.docker("service", "logs", "--raw", "job-" + round).lines())
+                .filteredOn(round.repeat(3)::equals)
+                .hasSize(3);
+        assertThat(other.skep("access", "ls").expect()).contains("viewer-" + round);
+        // In the first round the other manager still runs the old release, with its wording.
+        assertThat(other.skep("why", "web").expect())
+                .isEqualTo(round.equals("a") ? "web: all 3 tasks run" : "web: 3/3 tasks running");
+        for (int slot = 1; slot <= 3; slot++) {
+            assertThat(one.docker("exec", "web." + slot, "echo", round).expect())
+                    .isEqualTo(round);
+        }
+    }
+
+    private void downgradesAreRefused(LabHost host, String released) throws IOException {
+        Path level = host.directory().resolve("data/swarm/raft/feature-level");
+        Await.untilEquals(
+                "the level in use is stored",
+                LabSwarm.SOON,
+                "5\n",
+                () -> Shell.run("cat", level.toString()).out());
+        host.stop();
+        Files.writeString(level, "99\n");
+        assertThat(host.exec(EngineKind.skepd(), "--data-root", host.directory() + "/data")
+                        .expectFailure())
+                .contains("the cluster uses feature level 99");
+        Files.writeString(level, "5\n");
+
+        host.startRelease(released);
+        Await.until(
+                "the old release stops at the log",
+                LabSwarm.SOON,
+                () -> Shell.run(
+                                        "grep",
+                                        "-q",
+                                        "this version does not know",
+                                        host.log().toString())
+                                .status()
+                        == 0,
+                host::diagnostics);
+        replace(host, EngineKind.skepd());
+        assertThat(host.skep("access", "ls").expect()).contains("ulimit:rtprio");
+    }
+}

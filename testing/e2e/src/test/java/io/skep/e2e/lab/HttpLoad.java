@@ -1,0 +1,121 @@
+package io.skep.e2e.lab;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+
+/**
+ * Sends continuous HTTP requests to a published port, with one client per host and a new connection per request. The
+ * pause between requests leaves CPU time for the cluster.
+ */
+public final class HttpLoad implements AutoCloseable {
+    public static final int PORT = 8080;
+
+    private static final long PAUSE_NANOS = 10_000_000;
+
+    /** Below the ephemeral range, and more than two clients use while conntrack keeps a closed connection (120 s). */
+    private static final int FIRST_CLIENT_PORT = 5000;
+
+    private static final int CLIENT_PORTS = 27_000;
+
+    public final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
+    public final AtomicInteger answered = new AtomicInteger();
+    private final List<Thread> threads = new ArrayList<>();
+    private final AtomicInteger portsUsed = new AtomicInteger();
+    private volatile boolean ends;
+
+    public HttpLoad(List<LabHost> hosts) {
+        this(hosts, _ -> false);
+    }
+
+    /** @param needsUnusedPort whether a host's next request must come from a port that it has not seen lately */
+    public HttpLoad(List<LabHost> hosts, Predicate<LabHost> needsUnusedPort) {
+        for (LabHost host : hosts) {
+            threads.add(Thread.ofPlatform().daemon().start(() -> {
+                while (!ends) {
+                    Instant begun = Instant.now();
+                    try (Socket socket = needsUnusedPort.test(host) ? socketWithUnusedPort(host) : new Socket()) {
+                        get(socket, host, "/name");
+                        answered.incrementAndGet();
+                    } catch (IOException e) {
+                        failures.add(begun + " to " + host.name() + ": " + e);
+                    }
+                    LockSupport.parkNanos(PAUSE_NANOS);
+                }
+            }));
+        }
+    }
+
+    @Override
+    public void close() {
+        ends = true;
+    }
+
+    public void stopAndJoin() throws InterruptedException {
+        close();
+        for (Thread thread : threads) {
+            thread.join();
+        }
+    }
+
+    private Socket socketWithUnusedPort(LabHost host) throws IOException {
+        while (true) {
+            Socket socket = new Socket();
+            try {
+                int port = FIRST_CLIENT_PORT + portsUsed.getAndIncrement() % CLIENT_PORTS;
+                socket.bind(new InetSocketAddress(host.gateway(), port));
+                return socket;
+            } catch (BindException e) {
+                socket.close();
+                if (ends) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    public static String get(LabHost host, String path) throws IOException {
+        try (Socket socket = new Socket()) {
+            return get(socket, host, path);
+        }
+    }
+
+    private static String get(Socket socket, LabHost host, String path) throws IOException {
+        socket.setSoTimeout(10_000);
+        socket.connect(new InetSocketAddress(host.address(), PORT), 10_000);
+        socket.getOutputStream().write(("GET " + path + " HTTP/1.0\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+        String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (!answer.matches("(?s)HTTP/1\\.[01] 200.*")) {
+            throw new IOException("the answer is \"" + answer + "\"");
+        }
+        return answer.strip().substring(answer.strip().lastIndexOf('\n') + 1);
+    }
+
+    /** Waits until that many servers have responded through a host, each with its own name. */
+    public static void awaitServers(LabHost host, int count) {
+        Set<String> names = new TreeSet<>();
+        Await.until(
+                count + " servers respond through " + host.name(),
+                LabSwarm.SOON,
+                () -> {
+                    try {
+                        names.add(get(host, "/name"));
+                    } catch (IOException _) {
+                        // The port is not open yet.
+                    }
+                    return names.size() >= count;
+                },
+                names::toString);
+    }
+}

@@ -1,0 +1,193 @@
+package io.skep.e2e.lab;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+
+/**
+ * The hosts of one test class, connected to one bridge. Closing it removes every process, namespace, mount and file
+ * that it created, and fails if anything leaks or if a node's network state differed from the desired state.
+ */
+public final class Lab implements AutoCloseable {
+    private static final Path HOME = Path.of(System.getProperty("skep.home"));
+    private static final List<Lab> OPEN = new CopyOnWriteArrayList<>();
+
+    private final String prefix;
+    private final String net;
+    private final String cli;
+    private final Path state;
+    private final Map<Integer, LabHost> hosts = new TreeMap<>();
+
+    /**
+     * Creates a lab on a free subnet.
+     *
+     * @param prefix begins the names of its hosts; unique among the labs of the machine, at most 6 characters
+     */
+    public Lab(String prefix) {
+        this(prefix, "docker");
+    }
+
+    /** Makes a lab whose engines are asked with another docker CLI than the one that the shell finds first. */
+    public Lab(String prefix, String cli) {
+        this(prefix, LabSubnets.allocate(), cli);
+    }
+
+    private Lab(String prefix, String net, String cli) {
+        this.prefix = prefix;
+        this.net = net;
+        this.cli = cli;
+        this.state = Path.of("/var/tmp/skep-e2e-" + prefix);
+        hosts("down");
+        OPEN.add(this);
+    }
+
+    /** Creates a lab for stored data that contains its hosts' addresses; {@code net} is their first three octets. */
+    public static Lab onSubnet(String prefix, String net) {
+        return new Lab(prefix, net, "docker");
+    }
+
+    /** Returns the labs that are not closed yet. */
+    static List<Lab> openLabs() {
+        return List.copyOf(OPEN);
+    }
+
+    public String prefix() {
+        return prefix;
+    }
+
+    public String net() {
+        return net;
+    }
+
+    /** The address of this machine on the lab's bridge. */
+    public String gateway() {
+        return net + ".254";
+    }
+
+    public Path state() {
+        return state;
+    }
+
+    public String tool() {
+        return HOME.resolve("bin/lib/hosts").toString();
+    }
+
+    public String cli() {
+        return cli;
+    }
+
+    public LabHost add(int number, String... options) {
+        List<String> command = new ArrayList<>(List.of("add", String.valueOf(number)));
+        command.addAll(List.of(options));
+        hosts(command.toArray(String[]::new));
+        return hosts.computeIfAbsent(number, key -> new LabHost(this, key));
+    }
+
+    /** Adds a host that runs the newer Docker which {@code bin/test} fetched, beside Debian 12's on the other hosts. */
+    public LabHost addNewerDocker(int number) {
+        return add(number, "--root", newerDebian());
+    }
+
+    /** Adds a host for Skep among the newer programs of that Debian: containerd 2, runc, nftables. */
+    public LabHost addNewerDebian(int number) {
+        return add(
+                number, "--root", newerDebian(), "--with", HOME.toString(), "--with", System.getProperty("java.home"));
+    }
+
+    private static String newerDebian() {
+        Path root = Path.of(System.getProperty("skep.newer.docker"));
+        if (!Files.exists(root.resolve("usr/sbin/dockerd")) || !Files.exists(root.resolve("usr/sbin/nft"))) {
+            throw new AssertionError("there is no newer Docker in " + root + ": run the tests with bin/test");
+        }
+        return root.toString();
+    }
+
+    public LabHost host(int number) {
+        LabHost host = hosts.get(number);
+        if (host == null) {
+            throw new IllegalArgumentException("there is no host " + number);
+        }
+        return host;
+    }
+
+    public List<LabHost> hosts() {
+        return hosts.values().stream()
+                .sorted(Comparator.comparingInt(LabHost::number))
+                .toList();
+    }
+
+    /** Writes the image that services of tests run, under the names {@code bb:1} and {@code bb:2}. */
+    public Path image() {
+        Path file = state.resolve("image.tar");
+        if (!Files.exists(file)) {
+            hosts("image", file.toString(), "bb:1", "bb:2", "bb:latest");
+        }
+        return file;
+    }
+
+    /** Writes an image that has programs and folders of this machine too. */
+    public Path image(String name, List<String> with) {
+        Path file = state.resolve(name.replace(':', '-') + ".tar");
+        List<String> command = new ArrayList<>(List.of("image", file.toString()));
+        with.forEach(path -> command.addAll(List.of("--with", path)));
+        command.add(name);
+        hosts(command.toArray(String[]::new));
+        return file;
+    }
+
+    /** Gives the command line its plugin, so that it builds through the door of BuildKit. */
+    public void installBuildx() throws IOException {
+        Path plugins = Files.createDirectories(state().resolve("docker-config/cli-plugins"));
+        Files.createSymbolicLink(plugins.resolve("docker-buildx"), buildx());
+    }
+
+    public static Path buildx() {
+        return Path.of(newerDebian(), "usr/libexec/docker/cli-plugins/docker-buildx");
+    }
+
+    public Map<String, String> environment() {
+        return Map.of("HOSTS_STATE", state.toString(), "HOSTS_PREFIX", prefix, "HOSTS_NET", net);
+    }
+
+    public String hosts(String... arguments) {
+        List<String> command = new ArrayList<>(List.of(tool()));
+        command.addAll(List.of(arguments));
+        return Shell.run(Shell.COMMAND_TIMEOUT, environment(), command).expect();
+    }
+
+    /** Switches hosts off, all at the same moment; what was not synced to their disks is lost. */
+    public void losePower(List<LabHost> of) {
+        onDisks("powerloss", of);
+    }
+
+    /** Makes the disks of hosts fail for good; after {@link #losePower} and power on they work again. */
+    public void failDisks(List<LabHost> of) {
+        onDisks("diskloss", of);
+    }
+
+    private void onDisks(String verb, List<LabHost> of) {
+        List<String> command = new ArrayList<>(List.of(verb));
+        of.forEach(host -> command.add(String.valueOf(host.number())));
+        hosts(command.toArray(String[]::new));
+    }
+
+    @Override
+    public void close() {
+        OPEN.remove(this);
+        String differences =
+                hosts.values().parallelStream().map(LabHost::networkDifferences).collect(Collectors.joining());
+        hosts("down");
+        hosts("check");
+        Shell.run("rm", "-rf", state.toString()).expect();
+        if (!differences.isEmpty()) {
+            throw new AssertionError("the networks are not as they should be:\n" + differences);
+        }
+    }
+}

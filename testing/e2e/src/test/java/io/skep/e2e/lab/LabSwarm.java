@@ -1,0 +1,171 @@
+package io.skep.e2e.lab;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A cluster of lab hosts, formed and queried only through the Docker CLI. */
+public final class LabSwarm {
+    public static final Duration SOON = Duration.ofMinutes(1);
+
+    private final Lab lab;
+    private final List<LabHost> managers = new ArrayList<>();
+    private final List<LabHost> workers = new ArrayList<>();
+
+    public LabSwarm(Lab lab) {
+        this.lab = lab;
+    }
+
+    public List<LabHost> managers() {
+        return List.copyOf(managers);
+    }
+
+    public List<LabHost> workers() {
+        return List.copyOf(workers);
+    }
+
+    /**
+     * Makes hosts 1 to {@code managerCount} a cluster of managers of that engine, the next ones Docker workers: the
+     * last one with the newer Docker.
+     */
+    public static LabSwarm form(Lab lab, EngineKind managerEngine, int managerCount, int workerCount) {
+        LabSwarm swarm = new LabSwarm(lab);
+        for (int i = 1; i <= managerCount + workerCount; i++) {
+            boolean manages = i <= managerCount;
+            LabHost host = i == managerCount + workerCount && !manages ? lab.addNewerDocker(i) : lab.add(i);
+            EngineKind engine = manages ? managerEngine : EngineKind.DOCKER;
+            host.start(engine);
+            if (engine == EngineKind.DOCKER) {
+                host.load(lab.image());
+            }
+            if (i == 1) {
+                swarm.init(host);
+            } else {
+                swarm.join(host, manages ? "manager" : "worker");
+            }
+        }
+        return swarm;
+    }
+
+    public void init(LabHost host, String... flags) {
+        List<String> command = new ArrayList<>(List.of("swarm", "init", "--advertise-addr", host.address()));
+        command.addAll(List.of(flags));
+        host.docker(command.toArray(String[]::new)).expect();
+        managers.add(host);
+    }
+
+    public void join(LabHost host, String role) {
+        host.docker(
+                        "swarm",
+                        "join",
+                        "--token",
+                        token(role),
+                        "--advertise-addr",
+                        host.address(),
+                        managers.getFirst().address() + ":2377")
+                .expect();
+        (role.equals("manager") ? managers : workers).add(host);
+    }
+
+    public String token(String role) {
+        return managers.getFirst().docker("swarm", "join-token", "-q", role).expect();
+    }
+
+    /**
+     * Returns host name → "status availability manager-status", as the given manager tells; empty while it gives no
+     * answer, as a manager that starts does.
+     */
+    public Map<String, String> nodes(LabHost via) {
+        Map<String, String> nodes = new TreeMap<>();
+        Shell.Result list =
+                via.docker("node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.Availability}} {{.ManagerStatus}}");
+        if (list.status() != 0) {
+            return nodes;
+        }
+        for (String line : list.lines()) {
+            String[] words = line.strip().split(" ", 2);
+            nodes.put(words[0], words[1].strip());
+        }
+        return nodes;
+    }
+
+    /** Returns "status availability manager-status" of one host, or the empty string when it is not there. */
+    public String node(LabHost via, LabHost host) {
+        return nodes(via).getOrDefault(host.name(), "");
+    }
+
+    /** Returns the manager that leads, as the given manager tells. */
+    public LabHost leader(LabHost via) {
+        for (Map.Entry<String, String> node : nodes(via).entrySet()) {
+            if (node.getValue().endsWith("Leader")) {
+                for (LabHost host : managers) {
+                    if (host.name().equals(node.getKey())) {
+                        return host;
+                    }
+                }
+            }
+        }
+        throw new AssertionError("no leader in " + nodes(via));
+    }
+
+    public LabHost otherManager(LabHost than) {
+        return managers.stream()
+                .filter(host -> host != than)
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("there is no other manager"));
+    }
+
+    /** Returns the running tasks of a service: "name node", sorted. */
+    public List<String> runningTasks(LabHost via, String service) {
+        return via
+                .docker(
+                        "service",
+                        "ps",
+                        service,
+                        "--filter",
+                        "desired-state=running",
+                        "--format",
+                        "{{.CurrentState}}|{{.Name}} {{.Node}}")
+                .lines()
+                .stream()
+                .filter(line -> line.startsWith("Running"))
+                .map(line -> line.substring(line.indexOf('|') + 1))
+                .sorted()
+                .toList();
+    }
+
+    public void awaitRunning(LabHost via, String service, int replicas) {
+        Await.until(
+                service + " runs " + replicas + " tasks",
+                SOON,
+                () -> runningTasks(via, service).size() == replicas,
+                () -> via.docker("service", "ps", "--no-trunc", service).out());
+    }
+
+    /** Creates a service of a shell that ends at once on SIGTERM; with host networking it needs no overlay. */
+    public void createService(LabHost via, String name, String... flags) {
+        List<String> command = new ArrayList<>(List.of(
+                "service", "create", "--detach", "--no-resolve-image", "--endpoint-mode", "dnsrr", "--name", name));
+        command.addAll(List.of(flags));
+        command.addAll(List.of("bb:1", "sh", "-c", "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done"));
+        via.docker(command.toArray(String[]::new)).expect();
+    }
+
+    public void assertAllReady(LabHost via) {
+        Await.until(
+                "all nodes are ready",
+                SOON,
+                () -> {
+                    Map<String, String> nodes = nodes(via);
+                    return nodes.size() == managers.size() + workers.size()
+                            && nodes.values().stream().allMatch(state -> state.startsWith("Ready"));
+                },
+                () -> nodes(via).toString());
+    }
+
+    public Lab lab() {
+        return lab;
+    }
+}

@@ -1,0 +1,260 @@
+package io.skep.e2e.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.EngineKind;
+import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.Shell;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests bound ports, aliases and a task's own names on two Skep nodes and a third engine that knows none of them.
+ *
+ * <p>That engine is the installed Docker. {@code -Dskep.peer=newer} selects the newer Docker, and
+ * {@code -Dskep.peer=PATH} the skepd of an earlier release.
+ */
+@ExtendWith(FailureDiagnostics.class)
+class PortsAndNamesTest {
+    private static final String PEER = System.getProperty("skep.peer", "");
+
+    /** Serves its version, unless that is "broken". */
+    private static final String SERVER = """
+            mkdir /www
+            echo "$VERSION" >/www/index.html
+            [ "$VERSION" = broken ] || httpd -p 80 -h /www
+            trap 'exit 0' TERM
+            sleep 3600 &
+            wait
+            """;
+
+    private final Lab lab = new Lab("pnames");
+    private final LabSwarm swarm = new LabSwarm(lab);
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    private LabHost manager() {
+        return lab.host(1);
+    }
+
+    private LabHost worker() {
+        return lab.host(2);
+    }
+
+    private LabHost peer() {
+        return lab.host(3);
+    }
+
+    @Test
+    void portsStayOnTheirAddressAndNamesResolve() {
+        form();
+        String lan = manager().address();
+        create(
+                "storage",
+                worker(),
+                "--network=net",
+                "--label=io.skep.ports=127.0.0.1:8080:80,[::1]:8080:80," + lan + ":8081:80",
+                "--label=io.skep.aliases=First.internal",
+                health("storage", "tasks.storage", "first.internal", "storage.net"));
+        create("ring", worker(), "--network=net", "--endpoint-mode=dnsrr", "--replicas=2", health("ring"));
+        create("alone", worker(), health("alone"));
+        create("open", worker(), "--publish=8090:80", health("open", "tasks.open"));
+        create("near", manager(), "--network=net");
+        create("far", peer(), "--network=net", "--label=io.skep.aliases=Far.internal");
+        for (String service : List.of("storage", "alone", "open", "near", "far")) {
+            swarm.awaitRunning(manager(), service, 1);
+        }
+        swarm.awaitRunning(manager(), "ring", 2);
+
+        boundPortsAreClosedToTheLan();
+        aliasesChangeWithoutARestart();
+        aHealthCheckTestsItsOwnTask();
+        anAddressThatNoNodeHasIsReported();
+        allSurvivesARestart();
+    }
+
+    private void form() {
+        for (int i = 1; i <= 2; i++) {
+            lab.add(i).startWithContainers();
+        }
+        LabHost peer = PEER.equals("newer") ? lab.addNewerDocker(3) : lab.add(3);
+        if (PEER.startsWith("/")) {
+            peer.startRelease(PEER);
+        } else {
+            peer.start(EngineKind.DOCKER);
+        }
+        lab.hosts().forEach(host -> host.load(lab.image()));
+        swarm.init(manager());
+        swarm.join(worker(), "worker");
+        swarm.join(peer, "worker");
+        manager().docker("network", "create", "--driver=overlay", "net").expect();
+    }
+
+    private void boundPortsAreClosedToTheLan() {
+        awaitBoundPorts("v1");
+        if (PEER.startsWith("/")) {
+            awaitEqual("v1", () -> get(worker(), peer().address() + ":8090"));
+        } else {
+            // Without IPVS a Docker Engine opens no ingress port, so this checks what it has learned from gossip.
+            awaitOutput(this::ingressOfPeer, known -> known.contains("Publish: 8090") && known.contains("storage"));
+            assertThat(ingressOfPeer()).doesNotContain("Publish: 8080", "Publish: 8081");
+        }
+        assertThat(get(peer(), "127.0.0.1:8080")).contains("refused");
+        for (LabHost host : lab.hosts()) {
+            LabHost client = host == worker() ? peer() : worker();
+            assertThat(get(client, host.address() + ":8080")).contains("refused");
+            if (host != manager()) {
+                assertThat(get(client, host.address() + ":8081")).contains("refused");
+            }
+        }
+    }
+
+    private String ingressOfPeer() {
+        return peer().docker("network", "inspect", "--verbose", "ingress").expect();
+    }
+
+    private void awaitBoundPorts(String version) {
+        for (LabHost host : List.of(manager(), worker())) {
+            awaitEqual(version, () -> get(host, "127.0.0.1:8080"));
+            awaitEqual(version, () -> get(host, "[::1]:8080"));
+        }
+        awaitEqual(version, () -> get(peer(), manager().address() + ":8081"));
+    }
+
+    private void aliasesChangeWithoutARestart() {
+        awaitAlias("first.internal", "storage");
+        awaitAlias("far.internal", "far");
+        String containers = worker().docker("ps", "--quiet").expect();
+        update("storage", "--label-add=io.skep.aliases=First.internal,second");
+        update("ring", "--label-add=io.skep.aliases=circle");
+        awaitAlias("second", "storage");
+        awaitAlias("tasks.second", "tasks.storage");
+        awaitAlias("circle", "ring");
+        update("far", "--label-add=io.skep.aliases=Far.internal,later");
+        awaitEqual("v1", () -> text(inClient(manager(), "wget", "-qO-", "http://later/")));
+        update("storage", "--label-add=io.skep.aliases=First.internal");
+        for (LabHost host : List.of(manager(), peer())) {
+            awaitEqual("", () -> resolve(host, "second"));
+        }
+        awaitAlias("first.internal", "storage");
+        assertThat(worker().docker("ps", "--quiet").expect()).isEqualTo(containers);
+    }
+
+    private void aHealthCheckTestsItsOwnTask() {
+        update("storage", "--env-add=VERSION=broken", "--update-order=start-first", "--update-failure-action=rollback");
+        update("ring", "--env-add=VERSION=v2", "--update-order=start-first", "--update-parallelism=2");
+        awaitUpdate("storage", "rollback_completed");
+        awaitUpdate("ring", "completed");
+        update("storage", "--env-add=VERSION=v2");
+        awaitBoundPorts("v2");
+    }
+
+    private void anAddressThatNoNodeHasIsReported() {
+        String problem = "port 192.0.2.7:8080/tcp of service lost is not published: no ready node reports the address";
+        assertThat(create("lost", manager(), "--label=io.skep.ports=192.0.2.7:8080:80")
+                        .err())
+                .contains(problem);
+        swarm.awaitRunning(manager(), "lost", 1);
+        assertThat(manager().skep("why", "lost").out().replaceAll("\\s+", " ")).contains(problem);
+        worker().exec("ip", "address", "add", "192.0.2.7/32", "dev", "lo").expect();
+        awaitEqual("v1", () -> get(worker(), "192.0.2.7:8080"));
+        awaitOutput(() -> manager().skep("why", "lost").out(), output -> !output.contains("192.0.2.7"));
+    }
+
+    private void allSurvivesARestart() {
+        worker().kill();
+        assertThat(get(manager(), "127.0.0.1:8080")).isEqualTo("v2");
+        assertThat(get(worker(), "127.0.0.1:8080")).isEqualTo("v2");
+        worker().restart();
+        awaitBoundPorts("v2");
+        worker().exec("nft", "flush", "ruleset").expect();
+        awaitBoundPorts("v2");
+        awaitAlias("first.internal", "storage");
+        lab.hosts().forEach(host -> assertThat(host.networkDifferences()).isEmpty());
+    }
+
+    private static String health(String... names) {
+        return "--health-cmd=for name in " + String.join(" ", names)
+                + "; do wget -q -O /dev/null http://$name/ || exit 1; done";
+    }
+
+    private Shell.Result create(String name, LabHost host, String... flags) {
+        List<String> command = new ArrayList<>(List.of("service", "create", "--detach", "--no-resolve-image"));
+        command.addAll(List.of("--name=" + name, "--constraint=node.hostname==" + host.name(), "--env=VERSION=v1"));
+        command.addAll(List.of("--health-interval=1s", "--update-monitor=1s", "--rollback-monitor=1s"));
+        command.addAll(List.of(flags));
+        command.addAll(List.of("bb:1", "sh", "-c", SERVER));
+        Shell.Result result = manager().docker(command.toArray(String[]::new));
+        result.expect();
+        return result;
+    }
+
+    private void update(String service, String... flags) {
+        List<String> command = new ArrayList<>(List.of("service", "update", "--detach", "--no-resolve-image"));
+        command.addAll(List.of(flags));
+        command.add(service);
+        manager().docker(command.toArray(String[]::new)).expect();
+    }
+
+    private void awaitUpdate(String service, String state) {
+        awaitEqual(
+                state, () -> text(manager().docker("service", "inspect", "--format={{.UpdateStatus.State}}", service)));
+    }
+
+    /** Waits until an alias resolves like a name, for the clients on a Skep node and on the peer. */
+    private void awaitAlias(String alias, String name) {
+        for (LabHost host : List.of(manager(), peer())) {
+            awaitOutput(
+                    () -> resolve(host, alias),
+                    addresses -> !addresses.isEmpty() && addresses.equals(resolve(host, name)));
+        }
+        awaitOutput(
+                () -> text(inClient(manager(), "wget", "-qO-", "http://" + alias + "/")), page -> page.startsWith("v"));
+    }
+
+    private String resolve(LabHost host, String name) {
+        return inClient(host, "nslookup", "-type=a", name + ".")
+                .out()
+                .lines()
+                .filter(line -> line.startsWith("Address: "))
+                .sorted()
+                .collect(Collectors.joining(", "));
+    }
+
+    private Shell.Result inClient(LabHost host, String... command) {
+        String container = host.docker("ps", "--quiet", "--filter=name=" + (host == peer() ? "far" : "near"))
+                .expect();
+        return host.docker(
+                Stream.concat(Stream.of("exec", container), Stream.of(command)).toArray(String[]::new));
+    }
+
+    private static String get(LabHost from, String address) {
+        return text(from.exec("curl", "-vsg", "--noproxy", "*", "--max-time", "3", "http://" + address + "/"));
+    }
+
+    private static String text(Shell.Result result) {
+        return (result.status() == 0 ? result.out() : result.err()).strip();
+    }
+
+    private static void awaitEqual(String expected, Supplier<String> output) {
+        awaitOutput(output, expected::equals);
+    }
+
+    private static void awaitOutput(Supplier<String> output, Predicate<String> expected) {
+        Await.until("the output is as expected", LabSwarm.SOON, () -> expected.test(output.get()), output);
+    }
+}

@@ -1,0 +1,259 @@
+package io.skep.e2e.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.LabTlsRegistry;
+import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Deploys applications of real programs with {@code skep stack deploy} and no flags, from a registry with TLS and token
+ * authentication. Each starts on the worker, is used and updated, and must keep its data when the worker is drained.
+ * {@code -Dskep.apps=all} adds the two with databases.
+ */
+@ExtendWith(FailureDiagnostics.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RealApplicationsTest {
+    private static final Path HOME = Path.of(System.getProperty("skep.home"));
+    private static final Path APPS = HOME.resolve("testing/e2e/src/test/data/apps");
+
+    /** Covers downloading packages on a new machine, or pulling images and initializing a database. */
+    private static final Duration SETUP_TIMEOUT = Duration.ofMinutes(10);
+
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(3);
+
+    private final Lab lab = new Lab("apps");
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost manager = lab.add(1);
+    private final LabHost worker = lab.add(2);
+    private LabTlsRegistry registry;
+
+    @BeforeAll
+    void form() throws Exception {
+        registry = new LabTlsRegistry(lab);
+        for (LabHost host : lab.hosts()) {
+            host.startWithContainers();
+            registry.trustOn(host);
+        }
+        swarm.init(manager);
+        swarm.join(worker, "worker");
+    }
+
+    @AfterAll
+    void close() {
+        try (lab) {
+            registry.close();
+        }
+    }
+
+    @BeforeEach
+    void useOnlyTheWorker() {
+        setAvailability(manager, "pause");
+        setAvailability(worker, "active");
+    }
+
+    @AfterEach
+    void removeStacks() {
+        for (String stack : manager.docker("stack", "ls", "--format={{.Name}}").lines()) {
+            manager.docker("stack", "rm", stack).expect();
+        }
+    }
+
+    private void setAvailability(LabHost host, String availability) {
+        manager.docker("node", "update", "--availability", availability, host.name())
+                .expect();
+    }
+
+    /** A git clone of an application. */
+    private final class Project {
+        private final String name;
+        private final Path directory;
+
+        Project(String name, String... images) throws IOException {
+            this.name = name;
+            this.directory = lab.state().resolve(name);
+            for (String image : images) {
+                Path archive = lab.state().resolve(image + ".tar");
+                Shell.run(SETUP_TIMEOUT, Map.of(), List.of(APPS + "/make-image", image, archive.toString()))
+                        .expect();
+                registry.push(archive, image + ":latest");
+            }
+            Shell.run("cp", "-r", APPS.resolve(name).toString(), directory.toString())
+                    .expect();
+            run("git", "init", "--quiet").expect();
+            run("git", "add", ".").expect();
+            Files.writeString(directory.resolve(".env"), "REGISTRY=" + registry.address() + "\n");
+        }
+
+        private Shell.Result run(String... command) {
+            List<String> inDirectory = new ArrayList<>(List.of("env", "--chdir", directory.toString()));
+            inDirectory.addAll(List.of(command));
+            return Shell.run(SETUP_TIMEOUT, Map.of("DOCKER_HOST", manager.socket()), inDirectory);
+        }
+
+        Shell.Result stack(String subcommand) {
+            return run(HOME + "/bin/skep", "stack", subcommand);
+        }
+
+        void edit(String file, String from, String to) throws IOException {
+            String content = Files.readString(directory.resolve(file));
+            assertThat(content).contains(from);
+            write(file, content.replace(from, to));
+        }
+
+        void write(String file, String content) throws IOException {
+            Files.writeString(directory.resolve(file), content);
+            run("git", "add", file).expect();
+        }
+
+        List<String> containers(LabHost host) {
+            return host.docker("ps", "-q", "--filter=label=com.docker.stack.namespace=" + name)
+                    .lines();
+        }
+
+        void drainTheWorker() {
+            int count = containers(worker).size();
+            assertThat(containers(manager)).isEmpty();
+            setAvailability(manager, "active");
+            setAvailability(worker, "drain");
+            Await.until(
+                    "all tasks run on the manager",
+                    DRAIN_TIMEOUT,
+                    () -> containers(worker).isEmpty() && containers(manager).size() == count,
+                    () -> manager.docker("stack", "ps", "--no-trunc", name).out()
+                            + manager.skep("volume", "ls").out());
+        }
+    }
+
+    private static String[] curl(String... arguments) {
+        List<String> command = new ArrayList<>(List.of("curl", "-s", "--max-time", "30", "--noproxy", "*"));
+        command.addAll(List.of(arguments));
+        return command.toArray(String[]::new);
+    }
+
+    private static String http(String... arguments) {
+        return Shell.run(curl(arguments)).out().strip();
+    }
+
+    private static void awaitContains(String expected, Supplier<String> response) {
+        Await.until(
+                "the response contains " + expected,
+                LabSwarm.SOON,
+                () -> response.get().contains(expected),
+                response);
+    }
+
+    @Test
+    void nginxWithASettingsDirectoryAndASidecar() throws IOException {
+        Project site = new Project("site", "nginx");
+        String url = "http://" + manager.address() + ":8080";
+
+        site.stack("deploy").expect();
+        awaitContains("X-Release: one", () -> http("-i", url));
+        assertThat(http(url + "/home.html")).contains("Release one");
+        assertThat(http("-i", "-X", "PUT", "-d", "kept", url + "/uploads/note")).contains("201 Created");
+        awaitSidecar(worker);
+
+        site.edit("nginx/conf.d/snippets/headers.conf", "one", "two");
+        site.edit("html/index.html", "one", "two");
+        site.stack("deploy").expect();
+        awaitContains("X-Release: two", () -> http("-i", url));
+        awaitSidecar(worker);
+
+        site.drainTheWorker();
+        awaitContains("Release two", () -> http(url));
+        assertThat(http(url + "/uploads/note")).isEqualTo("kept");
+        awaitSidecar(manager);
+    }
+
+    /** The sidecar reaches nginx over loopback, and its own port is published only on the host's loopback. */
+    private static void awaitSidecar(LabHost host) {
+        awaitContains(
+                "Active connections",
+                () -> host.exec(curl("http://127.0.0.1:9113")).out());
+        assertThat(http("--connect-timeout", "1", "http://" + host.address() + ":9113"))
+                .isEmpty();
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "skep.apps", matches = "all", disabledReason = "bin/test --long apps runs it")
+    void wordPressWithMariaDb() throws IOException {
+        Project blog = new Project("blog", "wordpress", "mariadb");
+        String url = "http://" + manager.address() + ":8081/";
+        String cookies = lab.state().resolve("cookies").toString();
+
+        blog.stack("deploy").expect();
+        awaitContains("weblog_title", () -> http(url + "wp-admin/install.php"));
+        assertThat(http(
+                        "-d",
+                        "weblog_title=Apiary&user_name=anna&admin_password=example&admin_password2=example"
+                                + "&pw_weak=1&admin_email=anna@example.com",
+                        url + "wp-admin/install.php?step=2"))
+                .contains("Success!");
+        var _ = http("-c", cookies, "-d", "log=anna&pwd=example", url + "wp-login.php");
+        var _ = http("-b", cookies, "-d", "comment_post_ID=1&comment=Forty+jars", url + "wp-comments-post.php");
+        Supplier<String> post = () -> http("-iL", "-b", cookies, url + "?p=1");
+        assertThat(post.get()).contains("X-Release: one, 64M", "Apiary", "Forty jars", "Logged in as anna");
+
+        blog.edit("mu-plugins/release.php", "one", "two");
+        blog.edit("uploads.ini", "64M", "128M");
+        blog.stack("deploy").expect();
+        awaitContains("X-Release: two, 128M", post);
+        assertThat(post.get()).contains("Forty jars", "Logged in as anna");
+
+        blog.drainTheWorker();
+        awaitContains("Forty jars", post);
+        assertThat(post.get()).contains("X-Release: two, 128M", "Logged in as anna");
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "skep.apps", matches = "all", disabledReason = "bin/test --long apps runs it")
+    void postgresRedisAMigrationAndAWorker() throws IOException {
+        Project notes = new Project("notes", "postgres", "redis", "python");
+        String url = "http://" + manager.address() + ":8082/";
+
+        notes.stack("deploy").expect();
+        awaitContains("None:", () -> http(url));
+        assertThat(http("-d", "body=first", url)).isEqualTo("queued 1");
+        awaitContains("1: FIRST", () -> http(url));
+
+        List<String> before = notes.containers(worker);
+        notes.edit("app/web.py", "SELECT body", "SELECT body || mark");
+        notes.write("app/migrations/002.sql", "ALTER TABLE absent ADD mark text DEFAULT '!';");
+        assertThat(notes.stack("deploy").status()).as("a failed migration").isNotZero();
+        assertThat(notes.containers(worker)).isEqualTo(before);
+        assertThat(http(url)).isEqualTo("1: FIRST");
+
+        notes.edit("app/migrations/002.sql", "absent", "notes");
+        notes.stack("deploy").expect();
+        awaitContains("1: FIRST!", () -> http(url));
+
+        notes.drainTheWorker();
+        awaitContains("1: FIRST!", () -> http(url));
+        assertThat(http("-d", "body=second", url)).isEqualTo("queued 2");
+        awaitContains("2: FIRST!, SECOND!", () -> http(url));
+
+        notes.stack("rollback").expect();
+        awaitContains("2: FIRST, SECOND", () -> http(url));
+    }
+}

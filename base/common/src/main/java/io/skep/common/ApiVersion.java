@@ -19,9 +19,9 @@ public record ApiVersion(int major, int minor, boolean explicit) implements Comp
     }
 
     /**
-     * Reads digits and one dot.
+     * Parses {@code MAJOR} or {@code MAJOR.MINOR}.
      *
-     * @throws NumberFormatException when the text is no version
+     * @throws NumberFormatException if the version is invalid
      */
     public static ApiVersion parse(String text) {
         int dot = text.indexOf('.');

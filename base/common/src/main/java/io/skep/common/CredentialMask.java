@@ -2,7 +2,7 @@ package io.skep.common;
 
 import java.util.regex.Pattern;
 
-/** Hides credentials in the options of volume and log drivers, which have no place for a secret of their own. */
+/** Masks credentials in the options of volume and log drivers, which have no separate field for secrets. */
 public final class CredentialMask {
     private static final String MASK = "********";
     private static final Pattern SENSITIVE = Pattern.compile("(?i)pass|pwd|secret|token|key|credential|://[^/@ ]*+@");

@@ -32,7 +32,7 @@ public final class EngineException extends RuntimeException {
         return kind;
     }
 
-    /** Returns the text, which is never absent. */
+    /** Returns the message; never null. */
     public String text() {
         return String.valueOf(getMessage());
     }

@@ -10,7 +10,9 @@ import java.util.stream.Collectors;
 public final class EnvironmentVariables {
     private EnvironmentVariables() {}
 
-    /** Returns all variables: a change replaces the one of its name; one without a value takes it away. */
+    /**
+     * Applies changes to a list of variables: {@code NAME=value} sets a variable, and a bare {@code NAME} unsets it.
+     */
     public static List<String> merge(List<String> before, List<String> changes) {
         Map<String, String> byName = new LinkedHashMap<>();
         for (String each : before) {
@@ -26,7 +28,7 @@ public final class EnvironmentVariables {
         return List.copyOf(byName.values());
     }
 
-    /** Returns the variables of which the others say nothing, not even that they shall not be there. */
+    /** Returns the variables that {@code others} neither sets nor unsets. */
     public static List<String> notOverridden(List<String> variables, List<String> others) {
         Set<String> known = others.stream().map(EnvironmentVariables::name).collect(Collectors.toSet());
         return variables.stream().filter(each -> !known.contains(name(each))).toList();

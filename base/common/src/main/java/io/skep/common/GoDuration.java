@@ -21,9 +21,9 @@ public final class GoDuration {
     private GoDuration() {}
 
     /**
-     * Returns the nanoseconds of a duration.
+     * Parses a duration into nanoseconds.
      *
-     * @throws IllegalArgumentException with Go's words when it is none
+     * @throws IllegalArgumentException with Go's error message if the duration is invalid
      */
     public static long parse(String text) {
         boolean negative = text.startsWith("-");
@@ -54,7 +54,7 @@ public final class GoDuration {
         return negative ? -nanos.longValue() : nanos.longValue();
     }
 
-    /** Returns a duration as Go shows it. */
+    /** Formats a duration as Go does. */
     public static String format(long nanos) {
         if (nanos == 0) {
             return "0s";

@@ -12,10 +12,10 @@ public final class MediaTypes {
     public static final String DOCKER_MANIFEST = "application/vnd.docker.distribution.manifest.v2+json";
     public static final String DOCKER_CONFIG = "application/vnd.docker.container.image.v1+json";
 
-    /** What registries are asked for, the most wanted first. */
+    /** The manifest types to request from registries, in order of preference. */
     public static final List<String> MANIFEST_TYPES = List.of(DOCKER_MANIFEST, DOCKER_INDEX, OCI_MANIFEST, OCI_INDEX);
 
-    /** What old programs called the configuration of an image. Other kinds, as of charts, are no images. */
+    /** The media types that old tools used for image configs. Other types, such as those of charts, are not images. */
     private static final List<String> LEGACY_CONFIGS =
             List.of("application/octet-stream", "application/json", "text/html", "");
 

@@ -18,7 +18,7 @@ public enum OutputStreamKind {
         return text;
     }
 
-    /** Returns the number that marks the stream in a multiplexed stream. */
+    /** Returns the stream ID in the frame header of a multiplexed stream. */
     public int number() {
         return number;
     }

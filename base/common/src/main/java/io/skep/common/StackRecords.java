@@ -16,7 +16,7 @@ public final class StackRecords {
         return stack + INFIX + number;
     }
 
-    /** A record is known by its name, because that cannot change after the manager has checked the content. */
+    /** Identifies a record by its name, which cannot change after the manager has validated the content. */
     public static boolean isRecord(String configName) {
         return configName.contains(INFIX) && NAME.matcher(configName).matches();
     }

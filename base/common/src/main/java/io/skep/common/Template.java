@@ -59,7 +59,7 @@ public final class Template {
             this.whenSpent = whenSpent;
         }
 
-        /** Returns the limit of any one template. It also ends loops whose bodies have no steps. */
+        /** Returns the default budget for one template. It also bounds loops with empty bodies. */
         static Budget standard() {
             return new Budget(20L * STEPS_MAX, EngineException.Kind.INVALID);
         }
@@ -112,11 +112,11 @@ public final class Template {
     }
 
     /**
-     * Returns the text with its placeholders filled in.
+     * Expands a template.
      *
-     * @param data what fields name: text, numbers and maps of those
-     * @param more functions besides the common ones
-     * @throws EngineException INVALID when the text is no such template, with what is wrong with it
+     * @param data the field values: strings, numbers and maps of those
+     * @param more functions in addition to the built-in ones
+     * @throws EngineException INVALID if the template is invalid, with the cause
      */
     public static String expand(String source, Map<String, Object> data, Map<String, TemplateFunction> more) {
         return expand(source, data, more, Budget.standard());
@@ -191,7 +191,7 @@ public final class Template {
     }
 
     private Flow run(Range loop, Object dot, Scope scope) {
-        // The variables of a range take each item in turn, not the whole.
+        // The range variables are bound to each item, not to the collection.
         Pipeline plain = new Pipeline(List.of(), false, loop.value().commands());
         Map<Object, Object> items = items(evaluate(plain, dot, scope));
         if (items.isEmpty()) {
@@ -213,7 +213,7 @@ public final class Template {
         return Flow.WHOLE;
     }
 
-    /** Returns what a range goes through: the values of a map in the order of their keys, or so many numbers. */
+    /** Returns the items of a range: a map's entries sorted by key, or the integers from 0 up to a count. */
     private Map<Object, Object> items(Object value) {
         Map<Object, Object> items = new LinkedHashMap<>();
         switch (value) {
@@ -251,7 +251,7 @@ public final class Template {
         return value;
     }
 
-    /** @param piped the last argument, from the command before, or null */
+    /** @param piped the previous command's result, which becomes the last argument; null if there is none */
     private Object evaluate(Command command, @Nullable Object piped, Object dot, Scope scope) {
         Operand first = command.operands().getFirst();
         if (!(first instanceof Operand.Function function)) {
@@ -329,7 +329,7 @@ public final class Template {
         return value;
     }
 
-    /** For what Go's language has, and this has not. */
+    /** Returns the error for a Go template feature that is not implemented. */
     static EngineException unsupported(String what) {
         return new EngineException(EngineException.Kind.NOT_IMPLEMENTED, "template: " + what + " is not supported");
     }

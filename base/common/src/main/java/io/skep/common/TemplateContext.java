@@ -24,12 +24,12 @@ public record TemplateContext(
     }
 
     /**
-     * Returns a text with its placeholders filled in.
+     * Expands a template.
      *
-     * @param what names the text in failures
-     * @param calls functions that the text may call besides the common ones
-     * @throws EngineException when it has a placeholder that cannot be filled in: NOT_IMPLEMENTED when only this engine
-     *     cannot, INVALID when none could
+     * @param what names the template in errors
+     * @param calls functions in addition to the built-in ones
+     * @throws EngineException NOT_IMPLEMENTED if it uses a feature that Skep lacks, INVALID if no engine could expand
+     *     it
      */
     public String expand(String what, String text, Map<String, Template.TemplateFunction> calls) {
         return expand(what, text, calls, Template.Budget.standard());

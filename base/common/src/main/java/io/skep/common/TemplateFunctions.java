@@ -13,7 +13,7 @@ final class TemplateFunctions {
     private static final Pattern DIRECTIVE = Pattern.compile("%([-0-9.]*)([a-zA-Z%])");
     static final Map<String, TemplateFunction> BUILT_IN = common();
 
-    /** What Go has besides. */
+    /** Go's built-in functions that are not implemented. */
     static final Set<String> UNSUPPORTED = Set.of("call", "js", "urlquery");
 
     private TemplateFunctions() {}
@@ -104,7 +104,7 @@ final class TemplateFunctions {
                         .toList());
     }
 
-    /** Returns whether two values, both text or both numbers, are in that order. */
+    /** Returns whether the first of two strings or numbers is less than (or equal to) the second. */
     private static boolean less(List<Object> arguments, boolean orEqual) {
         if (arguments.size() != 2) {
             throw Template.invalid("missing argument for comparison");
@@ -161,7 +161,7 @@ final class TemplateFunctions {
         StringBuilder text = new StringBuilder();
         Object before = "";
         for (Object each : arguments) {
-            // Like Go: a space stands between two values neither of which is text.
+            // As in Go, add a space between two operands if neither is a string.
             if (!text.isEmpty() && !(before instanceof String) && !(each instanceof String)) {
                 text.append(' ');
             }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses the source of a {@link Template} into a syntax tree, and rejects invalid syntax with the reason. */
 final class TemplateParser {
-    /** What a dash beside the braces takes away. */
+    /** The whitespace that a trim marker removes. */
     private static final String BLANK = " \t\r\n";
 
     /** A token of an action. Signs and quotes are part of its text, and a chain such as .Node.ID is one token. */
@@ -44,7 +44,7 @@ final class TemplateParser {
     private int at;
     private int depth;
 
-    // Of the action that is being read.
+    // State of the action being parsed.
     private List<Token> tokens = List.of();
     private String source = "";
     private int next;
@@ -61,7 +61,7 @@ final class TemplateParser {
         return new TemplateTree(nodes, reader.definitions);
     }
 
-    // ---- pieces
+    // ---- tokens
 
     private void split(String text) {
         int from = 0;
@@ -130,7 +130,7 @@ final class TemplateParser {
         throw Template.invalid("unclosed action");
     }
 
-    /** Returns where a quoted text ends that begins there; at the end of all when it does not. */
+    /** Returns the index after the quoted string at {@code from}, or the text's length if it is unterminated. */
     private static int endOfQuoted(String text, int from) {
         char quote = text.charAt(from);
         int i = from + 1;
@@ -179,7 +179,7 @@ final class TemplateParser {
 
     // ---- blocks
 
-    /** Reads until the action that ends the block, which is left to the caller. */
+    /** Parses up to the block's {@code else} or {@code end}, without consuming it. */
     private List<Node> nodes() {
         if (++depth > Template.DEPTH_MAX) {
             throw Template.invalid("more than " + Template.DEPTH_MAX + " nested blocks");
@@ -299,7 +299,7 @@ final class TemplateParser {
 
     // ---- values
 
-    /** Reads what is left of the action. */
+    /** Parses the rest of the action. */
     private Pipeline remainingPipeline() {
         Pipeline value = pipeline();
         if (next < tokens.size()) {
@@ -393,7 +393,7 @@ final class TemplateParser {
         return List.of(chain.substring(1).split("\\.", -1));
     }
 
-    /** Returns the value that a piece stands for, or null when it is no such. */
+    /** Returns a token's value, or null if the token is not a literal. */
     private static @Nullable Object literal(String text) {
         char first = text.charAt(0);
         if (first == '"' || first == '`' || first == '\'') {

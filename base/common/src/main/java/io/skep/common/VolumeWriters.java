@@ -9,10 +9,10 @@ public final class VolumeWriters {
 
     public static final String ONE = "one";
 
-    /** Lets a task write beside a database server. */
+    /** Allows a task to write to a volume that a database server also uses. */
     public static final String MANY = "many";
 
-    /** Ends the status of a task that waits for the one that it replaces. The leader then stops that one. */
+    /** The status suffix of a task that waits for its predecessor. The leader then stops the predecessor. */
     public static final String AWAITS_PREDECESSOR = "that task stops first, despite start-first";
 
     private VolumeWriters() {}

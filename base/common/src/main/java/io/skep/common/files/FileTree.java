@@ -25,7 +25,7 @@ public final class FileTree {
         FILE(1),
         SYMLINK(2);
 
-        /** The number in an index. */
+        /** The value stored in the index. */
         final int code;
 
         Kind(int code) {

@@ -37,7 +37,7 @@ public final class PrivateFiles {
 
     private PrivateFiles() {}
 
-    /** Makes the folder and those above it; if it is new, only its owner may enter. */
+    /** Creates the directory and its parents. If the directory is new, only its owner has access. */
     public static void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -60,7 +60,7 @@ public final class PrivateFiles {
         }
     }
 
-    /** Replaces the file's content in one step that has reached the disk on return. */
+    /** Replaces the file's content atomically and durably. */
     public static void write(Path file, byte[] content, Readers readers) throws IOException {
         Path directory = parent(file);
         Path temporary = directory.resolve("." + file.getFileName() + ".new");
@@ -79,7 +79,7 @@ public final class PrivateFiles {
         }
     }
 
-    /** Renames a file over another in one step that has reached the disk on return. */
+    /** Renames a file over another atomically and durably. */
     public static void move(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         Path directory = parent(to);

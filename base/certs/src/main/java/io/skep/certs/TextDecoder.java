@@ -15,16 +15,16 @@ public final class TextDecoder {
     private TextDecoder() {}
 
     /**
-     * Returns the text without its mark.
+     * Returns the text without its byte order mark.
      *
-     * @throws CharacterCodingException when the bytes are no such text
+     * @throws CharacterCodingException if the bytes are invalid in the detected encoding
      */
     public static String decode(byte[] bytes) throws CharacterCodingException {
         String text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         return text.isEmpty() || text.charAt(0) != MARK ? text : text.substring(1);
     }
 
-    /** Whether a mark says that the bytes are not UTF-8. */
+    /** Returns whether the bytes start with a UTF-16 byte order mark. */
     public static boolean isUtf16(byte[] bytes) {
         return !charset(bytes).equals(StandardCharsets.UTF_8);
     }

@@ -11,7 +11,7 @@ import java.util.List;
 public final class Openssl {
     private Openssl() {}
 
-    /** Runs openssl in a folder and gives what it printed; fails when openssl does. */
+    /** Runs openssl in a directory and returns its output. Fails if openssl fails. */
     public static String run(Path directory, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("openssl"));
         command.addAll(Arrays.asList(arguments));

@@ -61,7 +61,7 @@ final class ApiCertificateAuthority {
         }
     }
 
-    /** Certificates begin a little in the past, as clocks differ. */
+    /** Certificates are backdated to allow for clock skew. */
     private static final Duration BACKDATE = Duration.ofHours(1);
 
     private final X509Certificate certificate;
@@ -76,7 +76,7 @@ final class ApiCertificateAuthority {
     static ApiCertificateAuthority create(KeyType keyType, Duration validity, Instant now) throws CredentialException {
         byte[] suffix = new byte[4];
         new SecureRandom().nextBytes(suffix);
-        // With a name of its own, a certificate of another folder's authority is recognised in the log.
+        // A unique subject makes certificates of another directory's CA recognizable in the log.
         X500Name subject = new X500NameBuilder(BCStyle.INSTANCE)
                 .addRDN(BCStyle.O, "skep")
                 .addRDN(BCStyle.CN, "skep API authority " + HexFormat.of().formatHex(suffix))
@@ -97,7 +97,7 @@ final class ApiCertificateAuthority {
         return new ApiCertificateAuthority(certificate, key);
     }
 
-    /** The same key and name with a new time; certificates that were issued stay good. */
+    /** Returns a CA with the same key and subject and a new validity period. Issued certificates stay valid. */
     ApiCertificateAuthority renewed(Duration validity, Instant now) throws CredentialException {
         return new ApiCertificateAuthority(selfSign(subject(), certificate.getPublicKey(), key, validity, now), key);
     }
@@ -126,9 +126,9 @@ final class ApiCertificateAuthority {
     }
 
     /**
-     * Certifies an engine's server.
+     * Issues a server certificate.
      *
-     * @param addresses what clients may call it by; at least one
+     * @param addresses the subject alternative names; at least one
      */
     X509Certificate issueServer(
             String name, List<HostAddress> addresses, PublicKey publicKey, Duration validity, Instant now)
@@ -140,11 +140,7 @@ final class ApiCertificateAuthority {
         return leaf(subject(name, List.of()), names, KeyPurposeId.id_kp_serverAuth, publicKey, validity, now);
     }
 
-    /**
-     * Issues a client certificate.
-     *
-     * @param groups that the person belongs to
-     */
+    /** Issues a client certificate with the user's groups as the subject's organizations. */
     X509Certificate issueClient(String name, List<String> groups, PublicKey publicKey, Duration validity, Instant now)
             throws CredentialException {
         return leaf(subject(name, groups), List.of(), KeyPurposeId.id_kp_clientAuth, publicKey, validity, now);
@@ -201,7 +197,6 @@ final class ApiCertificateAuthority {
         }
     }
 
-    /** The common name of a subject. */
     static String commonName(X509Certificate certificate) {
         X500Name subject =
                 X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());

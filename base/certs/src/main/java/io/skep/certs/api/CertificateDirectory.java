@@ -45,10 +45,10 @@ import org.jspecify.annotations.Nullable;
  * Keys have mode 0600. For one process at a time; not thread-safe.
  */
 public final class CertificateDirectory {
-    /** The name by which the authority itself is renewed. */
+    /** The name that selects the CA in {@link #renew}. */
     public static final String CA_NAME = "ca";
 
-    /** How long an authority is valid unless the caller says otherwise. */
+    /** The default validity of a CA. */
     public static final Duration CA_VALIDITY = Duration.ofDays(3650);
 
     private static final String CA_FILE = "ca.pem";
@@ -64,9 +64,9 @@ public final class CertificateDirectory {
     @FunctionalInterface
     public interface PassphraseSource {
         /**
-         * Asks the user or reads it from where the user put it.
+         * Prompts for the passphrase, or reads it from the source that the user specified.
          *
-         * @param keyFile the encrypted key, for the question
+         * @param keyFile the encrypted key, to name in the prompt
          */
         char[] passphrase(Path keyFile) throws CredentialException;
     }
@@ -100,10 +100,10 @@ public final class CertificateDirectory {
     }
 
     /**
-     * Makes a new authority.
+     * Creates a new CA.
      *
-     * @param rsa RSA of 3072 bits instead of ECDSA P-256
-     * @param passphrase encrypts the authority's key; null leaves it readable for the owner of the file
+     * @param rsa use RSA 3072 instead of ECDSA P-256
+     * @param passphrase encrypts the CA key; if null, only file permissions protect it
      */
     public static CertificateDirectory create(
             Path directory, boolean rsa, Duration validity, char @Nullable [] passphrase, Instant now)
@@ -128,7 +128,7 @@ public final class CertificateDirectory {
         return created;
     }
 
-    /** Opens a folder that {@link #create} made, or one with an authority made elsewhere under Docker's file names. */
+    /** Opens a directory from {@link #create}, or one with an external CA under Docker's file names. */
     public static CertificateDirectory open(Path directory, PassphraseSource passphrases) throws CredentialException {
         if (!Files.isRegularFile(directory.resolve(CA_FILE))) {
             throw new CredentialException("no CA found in " + directory
@@ -141,7 +141,7 @@ public final class CertificateDirectory {
         return rsa ? ApiCertificateAuthority.KeyType.RSA : ApiCertificateAuthority.KeyType.ECDSA;
     }
 
-    /** The authority with its key; called before anything is written, as it fails on a wrong passphrase. */
+    /** Loads the CA and its key. Call it before writing anything, because it fails on a wrong passphrase. */
     private ApiCertificateAuthority authority() throws CredentialException {
         ApiCertificateAuthority known = authority;
         if (known == null) {
@@ -160,10 +160,10 @@ public final class CertificateDirectory {
     }
 
     /**
-     * Certifies the engine of one machine.
+     * Issues a host's server certificate.
      *
-     * @param addresses by which clients call it; its name and the machine's own addresses for itself are added
-     * @return the machine's folder
+     * @param addresses the addresses that clients connect to; the host's name and loopback addresses are added
+     * @return the host's directory
      */
     public Path addServer(String name, List<HostAddress> addresses, CertificateOptions options, Instant now)
             throws CredentialException, IOException {
@@ -177,7 +177,7 @@ public final class CertificateDirectory {
         return target;
     }
 
-    /** Certifies somebody who belongs to no group. */
+    /** Issues a client certificate without groups. */
     public Path addClient(String name, List<String> hosts, CertificateOptions options, Instant now)
             throws CredentialException, IOException {
         return addClient(name, List.of(), hosts, options, now);
@@ -186,9 +186,9 @@ public final class CertificateDirectory {
     /**
      * Issues a client certificate and writes its bundle.
      *
-     * @param groups that the person belongs to
-     * @param hosts machines of this folder by name, or addresses; empty for all machines of this folder
-     * @return the client's folder
+     * @param groups the user's groups
+     * @param hosts names of hosts in this directory, or addresses; empty for all hosts in this directory
+     * @return the client's directory
      */
     public Path addClient(String name, List<String> groups, List<String> hosts, CertificateOptions options, Instant now)
             throws CredentialException, IOException {
@@ -207,10 +207,10 @@ public final class CertificateDirectory {
     }
 
     /**
-     * Certifies the engines of many machines, and for each a client. Machines that have certificates for the same
-     * addresses already stay as they are; nothing is made unless all can be.
+     * Issues a server and a client certificate for each host. Hosts that already have certificates for the same
+     * addresses are skipped. Nothing is written if any host is rejected.
      *
-     * @return the folders of those that were made now
+     * @return the directories that were written
      */
     public List<Path> addFleet(List<HostsFile.HostEntry> machines, CertificateOptions options, Instant now)
             throws CredentialException, IOException {
@@ -276,7 +276,7 @@ public final class CertificateDirectory {
         return targets;
     }
 
-    /** The first address that clients can call. A server's certificate always has one: its name, or localhost. */
+    /** Returns the first non-wildcard address. A server certificate always has one: its name, or localhost. */
     private static HostAddress firstReachable(List<HostAddress> addresses) {
         return addresses.stream()
                 .filter(address -> !address.isWildcard())
@@ -284,12 +284,12 @@ public final class CertificateDirectory {
                 .orElseThrow();
     }
 
-    /** IPv6 addresses hold colons, which Windows does not allow in names of files. */
+    /** IPv6 addresses contain colons, which Windows does not allow in file names. */
     private static String fileName(String host) {
         return host.replaceAll("[^A-Za-z0-9.-]", "-");
     }
 
-    /** All certificates: the authority's first, then the machines', then the clients', by name. */
+    /** Lists all certificates: the CA first, then hosts, then clients, each sorted by name. */
     public List<Entry> list() throws CredentialException, IOException {
         List<Entry> entries = new ArrayList<>();
         addEntry(entries, Kind.AUTHORITY, CA_NAME, directory.resolve(CA_FILE));
@@ -323,12 +323,12 @@ public final class CertificateDirectory {
     }
 
     /**
-     * Issues certificates anew, for the same names and addresses.
+     * Reissues certificates for the same names and addresses.
      *
-     * @param names of machines, clients or {@link #CA_NAME}; empty for all but the authority that end soon
-     * @param within what counts as soon
-     * @param newKeys whether keys change too; otherwise only the certificates do
-     * @param validity from now on; null for ten years for the authority and two for all others
+     * @param names hosts, clients or {@link #CA_NAME}; empty for all certificates that expire soon, except the CA's
+     * @param within the remaining validity that counts as soon
+     * @param newKeys whether to replace the keys too
+     * @param validity counted from now; null means ten years for the CA and two for all others
      * @return the new entries
      */
     public List<Entry> renew(
@@ -398,7 +398,7 @@ public final class CertificateDirectory {
         return new Entry(entry.kind(), entry.name(), entry.addresses(), next, entry.file());
     }
 
-    /** Brings a client's contexts up to date; without its key, which may have been moved away, they cannot be. */
+    /** Updates a client's docker contexts. Skipped if the client's key has been moved away. */
     private static void refresh(Entry entry) throws CredentialException, IOException {
         if (entry.kind() == Kind.CLIENT && Files.exists(entry.file().resolveSibling(ClientBundle.KEY))) {
             ClientBundle.refreshContexts(entry.file().resolveSibling(""));
@@ -443,14 +443,14 @@ public final class CertificateDirectory {
         return keyType(rsa).generate();
     }
 
-    /** The addresses as given, then the name, then what the machine calls itself, each once. */
+    /** Returns the given addresses, the host's name and the loopback addresses, without duplicates. */
     private static List<HostAddress> withLocalAddresses(String name, List<HostAddress> addresses)
             throws CredentialException {
         List<HostAddress> all = new ArrayList<>(addresses);
         try {
             all.add(HostAddress.parse(name));
         } catch (CredentialException e) {
-            // A name such as "7" is good for a folder but is no address; then nobody calls the machine by it.
+            // A name such as "7" is a valid directory name but not a valid address, so it is omitted.
             if (addresses.isEmpty()) {
                 throw e;
             }
@@ -523,7 +523,7 @@ public final class CertificateDirectory {
         AtomicFiles.deleteTree(old);
     }
 
-    /** Returns whom the certificate in a file stands for. */
+    /** Returns the client identity in a certificate file. */
     public static ClientIdentity identity(Path file) throws CredentialException {
         return ClientIdentity.of(readCertificate(file));
     }

@@ -12,7 +12,6 @@ import java.time.Duration;
  * @param replace whether an existing certificate may be overwritten
  */
 public record CertificateOptions(boolean rsa, Duration validity, int port, String installDirectory, boolean replace) {
-    /** How long a certificate is valid unless the caller says otherwise. */
     public static final Duration DEFAULT_VALIDITY = Duration.ofDays(730);
 
     /** ECDSA, two years, port 2376, {@code /etc/skep/certs}, replacing nothing. */

@@ -54,7 +54,7 @@ final class ClientBundle {
         }
     }
 
-    /** Puts the certificates that now lie in the folder into its contexts. */
+    /** Updates the bundle's docker contexts with its current certificates. */
     static void refreshContexts(Path directory) throws IOException, CredentialException {
         ByteString ca = TlsMaterial.read(directory.resolve(CA));
         ByteString cert = TlsMaterial.read(directory.resolve(CERTIFICATE));

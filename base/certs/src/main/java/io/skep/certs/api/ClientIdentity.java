@@ -25,7 +25,7 @@ public record ClientIdentity(String name, List<String> groups, String fingerprin
         groups = List.copyOf(groups);
     }
 
-    /** Reads a certificate that was verified. */
+    /** Reads the identity from a certificate that the caller has verified. */
     public static ClientIdentity of(X509Certificate certificate) {
         List<String> names = values(certificate, BCStyle.CN);
         return new ClientIdentity(
@@ -47,7 +47,7 @@ public record ClientIdentity(String name, List<String> groups, String fingerprin
                 .toList();
     }
 
-    /** Returns what {@code openssl x509 -fingerprint -sha256} prints, without its colons, in small letters. */
+    /** Returns the fingerprint of {@code openssl x509 -fingerprint -sha256}, in lower case and without colons. */
     public static String fingerprint(X509Certificate certificate) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()));

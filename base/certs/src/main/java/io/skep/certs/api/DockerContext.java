@@ -19,9 +19,10 @@ final class DockerContext {
     private DockerContext() {}
 
     /**
-     * Makes the archive.
+     * Encodes the archive.
      *
-     * @param name the context's name, which import may override; of the characters that {@link HostsFile} allows
+     * @param name the context's name, which import may override; limited to the characters that {@link HostsFile}
+     *     allows
      * @param host such as {@code tcp://10.0.0.1:2376}
      */
     static byte[] encode(String name, String description, String host, ByteString ca, ByteString cert, ByteString key) {
@@ -37,7 +38,7 @@ final class DockerContext {
         return encode(files);
     }
 
-    /** The same archive with other certificates; host and name stay as they are. */
+    /** Replaces the certificates in an archive, and keeps its host and name. */
     static byte[] withCertificates(ByteString archive, String what, ByteString ca, ByteString cert, ByteString key)
             throws CredentialException {
         Map<String, ByteString> files = decode(archive, what);

@@ -23,15 +23,15 @@ public final class ExpiryWarnings {
     private static final int EXPIRED = 0;
     private static final String ADVICE = "; if skep certs issued it, renew it with: skep certs renew";
 
-    /** For each name, which certificate was warned about and at which limit. */
+    /** The last warning for each certificate description. */
     private final Map<String, Warned> warned = new HashMap<>();
 
     private record Warned(X509Certificate certificate, int limitDays) {}
 
     /**
-     * The warnings that hold at that time, one sentence each.
+     * Returns the active warnings, one sentence each.
      *
-     * @param certificates by what they are, such as {@code the API's server certificate
+     * @param certificates keyed by description, such as {@code the API's server certificate
      *     /etc/skep/certs/server-cert.pem}
      */
     public static List<String> current(Map<String, X509Certificate> certificates, Instant now) {
@@ -44,7 +44,7 @@ public final class ExpiryWarnings {
         return warnings;
     }
 
-    /** Those of the current warnings that were not given before at the same limit. */
+    /** Returns the active warnings that have not yet been returned for their threshold. */
     public synchronized List<String> due(Map<String, X509Certificate> certificates, Instant now) {
         List<String> warnings = new ArrayList<>();
         warned.keySet().retainAll(certificates.keySet());

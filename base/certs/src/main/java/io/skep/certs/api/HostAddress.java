@@ -18,7 +18,7 @@ public record HostAddress(String text, boolean isIp) {
     private static final Pattern NAME = Pattern.compile("(\\*\\.)?" + LABEL + "(\\." + LABEL + ")*");
     private static final Pattern NUMERIC_END = Pattern.compile("(.*\\.)?[0-9]+");
 
-    /** Reads one address; the failure's message names it and says what to write instead. */
+    /** Parses an address. The error message names it and suggests a fix. */
     public static HostAddress parse(String written) throws CredentialException {
         String text = written.toLowerCase(Locale.ROOT);
         if (text.contains("://")) {
@@ -91,12 +91,12 @@ public record HostAddress(String text, boolean isIp) {
         return new CredentialException("invalid address \"" + written + "\": " + advice);
     }
 
-    /** Whether it stands for many names, so that nobody can call it. */
+    /** Returns whether this is a wildcard name, which clients cannot connect to. */
     boolean isWildcard() {
         return text.startsWith("*");
     }
 
-    /** As the host part of a URL. */
+    /** Formats the address as the host part of a URL. */
     String inUrl() {
         return text.contains(":") ? "[" + text + "]" : text;
     }

@@ -61,17 +61,17 @@ public final class HostsFile {
 
     private record Row(int number, List<String> words) {}
 
-    /** By name in small letters. */
+    /** Keyed by lower-case name. */
     private final Map<String, HostEntry> machines = new LinkedHashMap<>();
 
     /**
-     * The line that was the first for a machine's name in small letters or, behind a space, for what it is called by.
+     * The line on which each lower-case host name, and each primary address (prefixed with a space), first occurred.
      */
     private final Map<String, Integer> lines = new HashMap<>();
 
     private HostsFile() {}
 
-    /** Reads a file; the failure names the file, the line and what is wrong there. */
+    /** Parses a file. An error names the file, the line and the cause. */
     public static List<HostEntry> read(Path file) throws CredentialException {
         try {
             if (Files.size(file) > MAXIMUM_SIZE) {
@@ -140,7 +140,7 @@ public final class HostsFile {
                         .allMatch(word -> TITLES.contains(word.toLowerCase(Locale.ROOT)));
     }
 
-    /** Unknown titles would be read as a machine with a short DNS name, and get a certificate. */
+    /** An unrecognized header would be parsed as a host with a short DNS name, and get a certificate. */
     private static void rejectUnknownHeader(List<Row> rows, String source) throws CredentialException {
         if (rows.size() > 1 && !looksLikeMachine(rows.getFirst()) && looksLikeMachine(rows.getLast())) {
             Row first = rows.getFirst();
@@ -174,7 +174,7 @@ public final class HostsFile {
         }
     }
 
-    /** Whether {@code /etc/hosts} has such a line for the machine that it is on, and for no other. */
+    /** Returns whether this is one of the standard local entries of {@code /etc/hosts}, such as localhost. */
     private static boolean isLocalEntry(HostAddress address, String name) {
         return InetAddress.ofLiteral(address.text()).isLoopbackAddress()
                 || name.startsWith("ip6-")
@@ -221,9 +221,7 @@ public final class HostsFile {
                         before == null ? name : before.name(), all.distinct().toList()));
     }
 
-    /**
-     * Fails unless the text can be the name of a machine or a client: it becomes a folder and part of a certificate.
-     */
+    /** Validates a host or client name, which becomes a directory name and part of a certificate. */
     static void validateName(String name) throws CredentialException {
         if (name.equalsIgnoreCase(CertificateDirectory.CA_NAME)) {
             throw new CredentialException("invalid name \"" + name + "\": reserved for the CA; choose another name");

@@ -36,7 +36,7 @@ public final class CertificateRequest {
         this.pem = pem;
     }
 
-    /** Makes a new ECDSA P-256 key and its request. */
+    /** Generates an ECDSA P-256 key and its CSR. */
     public static CertificateRequest generate() {
         KeyPair keyPair = PrivateKeys.generateEcdsa();
         try {
@@ -52,8 +52,8 @@ public final class CertificateRequest {
     }
 
     /**
-     * The key of a request that came from elsewhere, after its signature, which proves that the sender has the private
-     * key, and its strength are checked.
+     * Returns the public key of a received CSR. Checks the key's strength, and the signature that proves possession of
+     * the private key.
      */
     public static PublicKey verifiedKey(ByteString pem) throws CredentialException {
         List<Pem> blocks = Pem.parse(pem, "the certificate request");
@@ -94,7 +94,6 @@ public final class CertificateRequest {
         return provider == null ? builder : builder.setProvider(provider);
     }
 
-    /** The request as it is sent. */
     public ByteString pem() {
         return pem;
     }

@@ -28,7 +28,7 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
         return new JoinToken(encode(root.sha256(), DIGEST_LENGTH), encode(secret, SECRET_LENGTH), 1, false);
     }
 
-    /** Reads the text form; the message of the failure says what is wrong with it but never repeats it. */
+    /** Parses a token. Error messages never include the token. */
     public static JoinToken parse(String text) throws CredentialException {
         if (text.length() > TEXT_LENGTH_MAX) {
             throw new CredentialException("invalid join token: longer than " + TEXT_LENGTH_MAX + " characters");
@@ -84,12 +84,12 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
         return "0".repeat(length - digits.length()) + digits;
     }
 
-    /** Whether a root that was offered is the one this token was made for. */
+    /** Returns whether a root matches this token's digest. */
     public boolean matches(TrustRoot root) {
         return digest.equals(encode(root.sha256(), DIGEST_LENGTH));
     }
 
-    /** The text form. Secret: for the one who asked only, never for a log. */
+    /** Returns the token, including its secret. Never log it. */
     public String text() {
         String form = version == 1 ? "1" : fips ? "2-1" : "2-0";
         return PREFIX + "-" + form + "-" + digest + "-" + secret;

@@ -29,7 +29,7 @@ final class KeyEncryption {
     /**
      * Encrypts and authenticates.
      *
-     * @param context is not encrypted but must be the same again when opened
+     * @param context additional authenticated data; decryption requires the same value
      * @return ciphertext and tag
      */
     static ByteString encrypt(UnlockKey key, String purpose, byte[] nonce, byte[] plain, byte[] context) {
@@ -43,7 +43,7 @@ final class KeyEncryption {
         }
     }
 
-    /** The plain bytes, or empty if the key is another one or anything was changed. */
+    /** Returns the plaintext, or empty if the key is wrong or the data was modified. */
     static Optional<byte[]> decrypt(UnlockKey key, String purpose, byte[] nonce, byte[] sealed, byte[] context) {
         if (sealed.length < TAG_SIZE || nonce.length != NONCE_SIZE) {
             return Optional.empty();

@@ -45,7 +45,7 @@ public final class NodeCredentialStore {
     private final Path nextKeyFile;
     private final SecureRandom random = new SecureRandom();
 
-    /** @param directory made when something is saved; usually {@code <data-root>/swarm/certificates} */
+    /** @param directory created on the first save; usually {@code <data-root>/swarm/certificates} */
     public NodeCredentialStore(Path directory) {
         this.directory = directory;
         this.rootFile = directory.resolve("swarm-root-ca.crt");
@@ -54,7 +54,7 @@ public final class NodeCredentialStore {
         this.nextKeyFile = directory.resolve("swarm-node.key.next");
     }
 
-    /** The root alone, which is there before the first certificate is. */
+    /** Loads only the trust root, which is saved before the node has a certificate. */
     public synchronized Optional<TrustRoot> loadRoot() throws IOException, CredentialException {
         Optional<ByteString> pem = read(rootFile);
         return pem.isEmpty() ? Optional.empty() : Optional.of(TrustRoot.parse(pem.get(), rootFile.toString()));
@@ -66,9 +66,9 @@ public final class NodeCredentialStore {
     }
 
     /**
-     * Reads the credentials. Dates are not checked: an expired certificate is still needed to say who the node is.
+     * Loads the credentials. Dates are not checked, because an expired certificate still identifies the node.
      *
-     * @param unlockKey null when none is known
+     * @param unlockKey null if unknown
      */
     public synchronized Stored load(@Nullable UnlockKey unlockKey) throws IOException, CredentialException {
         Optional<TrustRoot> root = loadRoot();
@@ -110,7 +110,7 @@ public final class NodeCredentialStore {
     /**
      * Writes all three files.
      *
-     * @param unlockKey encrypts the key and the secrets; null leaves them readable for the owner of the files
+     * @param unlockKey encrypts the key and the secrets; if null, only file permissions protect them
      */
     public synchronized void save(NodeCredentials credentials, @Nullable UnlockKey unlockKey) throws IOException {
         saveRoot(credentials.root());
@@ -124,7 +124,7 @@ public final class NodeCredentialStore {
         PrivateFiles.move(nextKeyFile, keyFile);
     }
 
-    /** Forgets everything, as a node that leaves its swarm does. */
+    /** Deletes all credentials, for a node that leaves its swarm. */
     public synchronized void delete() throws IOException {
         for (Path file : List.of(keyFile, nextKeyFile, certificateFile, rootFile)) {
             Files.deleteIfExists(file);

@@ -36,9 +36,9 @@ public record NodeCredentials(
     }
 
     /**
-     * Accepts the certificate that a manager issued for a request, after the checks that a stock node makes: the chain
-     * is in date, leads to the trusted root over at least one signature, is of the request's key, good for a server,
-     * and names a node.
+     * Accepts the certificate that a manager issued for a CSR, with Docker Engine's checks: it is within its validity
+     * period, chains to the trusted root through at least one signature, matches the CSR's key, allows server
+     * authentication, and identifies a node.
      */
     public static NodeCredentials accept(TrustRoot root, ByteString chainPem, CertificateRequest request, Instant now)
             throws CredentialException {
@@ -62,7 +62,7 @@ public record NodeCredentials(
         return new NodeCredentials(root, identity, chain, request.privateKey(), 0, Map.of());
     }
 
-    /** These credentials with a new certificate; the unlock key's version and the secrets stay. */
+    /** Returns a copy with a new certificate, and the same unlock key version and secrets. */
     public NodeCredentials renewed(ByteString chainPem, CertificateRequest request, Instant now)
             throws CredentialException {
         NodeCredentials next = acceptFromManager(root, chainPem, request, now);
@@ -70,9 +70,9 @@ public record NodeCredentials(
     }
 
     /**
-     * These credentials trusting another root.
+     * Returns a copy with another trust root.
      *
-     * @throws CredentialException when the certificate does not lead to that root
+     * @throws CredentialException if the certificate does not chain to that root
      */
     public NodeCredentials withRoot(TrustRoot next, Instant now) throws CredentialException {
         check(next, chain, now, ChainVerifier.NotBefore.IGNORED);

@@ -16,10 +16,10 @@ import org.bouncycastle.asn1.x500.style.BCStyle;
  * organization the cluster ID.
  */
 public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
-    /** The name under which every manager can be verified once a node has joined. */
+    /** The TLS server name that a joined node expects of any manager. */
     public static final String MANAGER_NAME = "swarm-manager";
 
-    /** The name under which a manager is verified while a node has no certificate yet. */
+    /** The TLS server name that a node without a certificate expects of a manager. */
     public static final String CA_NAME = "swarm-ca";
 
     private static final String WORKER_NAME = "swarm-worker";
@@ -31,7 +31,7 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
         roleName(role);
     }
 
-    /** Reads the subject; all three parts must be there. Verifies nothing: that is the trust manager's part. */
+    /** Parses the subject, which must have all three attributes. Verification is left to the trust manager. */
     public static NodeIdentity of(X509Certificate certificate) throws CredentialException {
         String what = "certificate " + Certificates.name(certificate);
         X500Name subject;
@@ -66,7 +66,7 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) {
         throw new CredentialException(what + " is not a node certificate: it has no " + meaning);
     }
 
-    /** The role as it stands in certificates: {@code swarm-manager} or {@code swarm-worker}. */
+    /** Returns the role's name in certificates: {@code swarm-manager} or {@code swarm-worker}. */
     public String roleName() {
         return roleName(role);
     }

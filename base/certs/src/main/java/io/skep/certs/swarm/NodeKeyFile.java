@@ -69,10 +69,10 @@ public record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String,
     }
 
     /**
-     * Reads the file's text.
+     * Parses a key file.
      *
-     * @param unlockKey null when none is known
-     * @return empty when the key is encrypted and the unlock key missing or not the right one
+     * @param unlockKey null if unknown
+     * @return empty if the key is encrypted and the unlock key is missing or wrong
      */
     public static Optional<NodeKeyFile> decode(ByteString text, String source, @Nullable UnlockKey unlockKey)
             throws CredentialException {
@@ -153,7 +153,7 @@ public record NodeKeyFile(PrivateKey key, long keyEncryptionVersion, Map<String,
         return (block.type() + "\n" + block.encodeHeaders()).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Without the keys. */
+    /** Omits the key and the values of secrets. */
     @Override
     public String toString() {
         return "NodeKeyFile[" + keyEncryptionVersion + ", " + secrets.keySet() + "]";

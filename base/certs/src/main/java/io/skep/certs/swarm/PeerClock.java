@@ -31,7 +31,7 @@ public final class PeerClock implements ClientInterceptor {
     /** Seconds since the epoch. */
     private static final Metadata.Key<String> TIME = Metadata.Key.of("skep-time", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Calls that workers and followers make regularly, and the one that is left to a node without a session. */
+    /** The periodic calls of workers and followers, and the only call that a node without a session can make. */
     private static final Set<String> METHODS = Set.of(
             DispatcherGrpc.getHeartbeatMethod().getFullMethodName(),
             LeaderGrpc.getExecuteMethod().getFullMethodName(),
@@ -42,7 +42,7 @@ public final class PeerClock implements ClientInterceptor {
     private final InstantSource clock;
     private volatile @Nullable Reading last;
 
-    /** @param clock of this node */
+    /** @param clock this node's clock */
     public PeerClock(InstantSource clock) {
         this.clock = clock;
     }

@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
 
 /** Computes when a node renews its certificate. Pure: the caller supplies time and randomness. */
 public final class RenewalSchedule {
-    /** How long to wait before a renewal that a manager asked for, or that a change of role needs. */
+    /** The delay before a renewal that a manager requested or a role change requires. */
     public static final Duration FORCED_DELAY = Duration.ofMillis(500);
 
     private static final Duration BACKOFF_BASE = Duration.ofSeconds(5);
@@ -15,10 +15,7 @@ public final class RenewalSchedule {
 
     private RenewalSchedule() {}
 
-    /**
-     * A random instant between one half and four fifths of the certificate's life. It may lie in the past, which means
-     * at once.
-     */
+    /** Returns a random time between 50% and 80% of the validity period. A past time means renew immediately. */
     public static Instant next(X509Certificate leaf, RandomGenerator random) {
         Instant notBefore = leaf.getNotBefore().toInstant();
         long seconds =

@@ -75,12 +75,12 @@ public final class TrustRoot {
         }
     }
 
-    /** The bytes as they came and as they are served to joining nodes. */
+    /** Returns the original PEM bytes, which are served to joining nodes. */
     public ByteString pem() {
         return pem;
     }
 
-    /** At least one. */
+    /** Returns the root certificates; never empty. */
     public List<X509Certificate> certificates() {
         return certificates;
     }

@@ -28,7 +28,6 @@ public record UnlockKey(ByteString bytes) {
         return new UnlockKey(ByteString.copyFrom(bytes));
     }
 
-    /** Reads the text form. */
     public static UnlockKey parse(String text) throws CredentialException {
         if (!text.startsWith(PREFIX)) {
             throw new CredentialException("invalid unlock key: expected the prefix " + PREFIX);
@@ -45,7 +44,7 @@ public record UnlockKey(ByteString bytes) {
         return new UnlockKey(ByteString.copyFrom(bytes));
     }
 
-    /** The text form. Secret: for the one who asked only, never for a log. */
+    /** Returns the secret key as text. Never log it. */
     public String text() {
         return PREFIX + Base64.getEncoder().withoutPadding().encodeToString(bytes.toByteArray());
     }

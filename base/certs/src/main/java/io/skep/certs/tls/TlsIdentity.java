@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TlsIdentity {
     /**
-     * How long a TLS session may be resumed, in seconds: that is not verified again, so an expired peer lives on so
+     * The lifetime of resumable TLS sessions. Resumption skips verification, so an expired peer can connect for this
      * long.
      */
     public static final int SESSION_SECONDS = 300;
@@ -66,7 +66,7 @@ public final class TlsIdentity {
         return clock;
     }
 
-    /** From now on handshakes use this material. */
+    /** Replaces the material for future handshakes. */
     public synchronized void replace(TlsMaterial next) {
         Generation old = generation;
         generation = new Generation(old.number + 1, next, new Generation(old.number, old.material, null));
@@ -76,7 +76,7 @@ public final class TlsIdentity {
         return generation.material;
     }
 
-    /** What this endpoint shows, as a server or as a client. */
+    /** Returns the key manager that presents this endpoint's certificate, as a server or as a client. */
     public X509ExtendedKeyManager keyManager() {
         return new Keys();
     }
@@ -87,8 +87,8 @@ public final class TlsIdentity {
     }
 
     /**
-     * For the managers' port: verifies clients as {@link #clientTrust} does, but takes those too whose certificate has
-     * expired. Such a one still says who the node is, so that it can get the next; the server has to refuse all else.
+     * Like {@link #clientTrust}, but accepts expired certificates, for the manager port. An expired certificate still
+     * identifies a node for renewal; the server must reject all its other calls.
      */
     public X509ExtendedTrustManager clientTrustAllowingExpired() {
         return new Trust(ChainVerifier.Purpose.CLIENT, null, true);
@@ -97,23 +97,23 @@ public final class TlsIdentity {
     /**
      * For a client: verifies servers.
      *
-     * @param expectedName DNS name that the server's certificate must hold, in small letters
+     * @param expectedName the lower-case DNS name that the server certificate must contain
      */
     public X509ExtendedTrustManager serverTrust(String expectedName) {
         return new Trust(ChainVerifier.Purpose.SERVER, expectedName.toLowerCase(Locale.ROOT), false);
     }
 
     /**
-     * As {@link #serverTrust}, but takes a server too whose certificate has expired: for calls by which nodes renew
-     * theirs, and for managers among themselves, which could not form a quorum after a long outage otherwise.
+     * Like {@link #serverTrust}, but accepts expired certificates. Used for certificate renewal, and between managers,
+     * which otherwise could not form a quorum after a long outage.
      */
     public X509ExtendedTrustManager serverTrustAllowingExpired(String expectedName) {
         return new Trust(ChainVerifier.Purpose.SERVER, expectedName.toLowerCase(Locale.ROOT), true);
     }
 
     /**
-     * For the one call that downloads the root certificate: accepts any server, because what it sends is then compared
-     * with the join token's digest. For nothing else.
+     * Accepts any server. Use it only to download the root certificate, which is then checked against the join token's
+     * digest.
      */
     public static X509ExtendedTrustManager unverifiedServerTrust() {
         return new Unverified();
@@ -228,7 +228,7 @@ public final class TlsIdentity {
             }
         }
 
-        /** The date at which the certificates must be good: today, or the last day of one that may have expired. */
+        /** Returns the validation time: now, or the leaf's expiry if it has expired and that is allowed. */
         private Instant dateFor(List<X509Certificate> certificates, Instant now) {
             if (!evenExpired || certificates.isEmpty()) {
                 return now;
@@ -272,8 +272,8 @@ public final class TlsIdentity {
         }
 
         /**
-         * None: a client that is told which issuers are accepted keeps a certificate of another to itself, and the
-         * refusal could only say that there was none.
+         * Returns no issuers. Given a list, a client would withhold a certificate from another CA, and the error could
+         * only report a missing certificate.
          */
         @Override
         public X509Certificate[] getAcceptedIssuers() {

@@ -28,7 +28,7 @@ public record TlsMaterial(
         List<X509Certificate> roots,
         List<X509Certificate> chain,
         @Nullable PrivateKey privateKey) {
-    /** More than all authorities of a browser take. */
+    /** Larger than a browser's complete CA bundle. */
     private static final int FILE_BYTES_MAX = 4 << 20;
 
     public TlsMaterial {
@@ -49,12 +49,12 @@ public record TlsMaterial(
     }
 
     /**
-     * Reads PEM files as Docker's options name them.
+     * Loads the PEM files of Docker's TLS options.
      *
-     * @param authorityFile {@code tlscacert}; null where peers are not verified
-     * @param certificateFile {@code tlscert}, with intermediates behind the leaf if there are any
-     * @param keyFile {@code tlskey}, not under a passphrase
-     * @throws CredentialException one line that names the file, the reason and the way out
+     * @param authorityFile {@code tlscacert}; null if peers are not verified
+     * @param certificateFile {@code tlscert}: the leaf, followed by any intermediates
+     * @param keyFile {@code tlskey}, unencrypted
+     * @throws CredentialException with one line that names the file, the cause and the fix
      */
     public static TlsMaterial load(@Nullable Path authorityFile, Path certificateFile, Path keyFile)
             throws CredentialException {

@@ -23,7 +23,7 @@ public final class Certificates {
     private Certificates() {}
 
     /**
-     * The certificates of a PEM text in their order; other blocks are passed over.
+     * Parses the certificates of a PEM text in order, and ignores other blocks.
      *
      * @return never empty
      */
@@ -49,7 +49,7 @@ public final class Certificates {
         }
     }
 
-    /** The same certificate as an object of the JDK's own. */
+    /** Converts a certificate to the JDK's implementation class. */
     static X509Certificate toJdkCertificate(X509Certificate certificate) throws CertificateException {
         return (X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(certificate.getEncoded()));
@@ -88,7 +88,7 @@ public final class Certificates {
         return certificate.getBasicConstraints() >= 0;
     }
 
-    /** How messages name a certificate. */
+    /** Returns the subject name, for use in messages. */
     public static String name(X509Certificate certificate) {
         return certificate.getSubjectX500Principal().getName();
     }

@@ -52,7 +52,7 @@ public final class P256SignatureProvider extends Provider {
     private static final int KEYS_MAX = 16;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** By their encoding; under the lock of the map. */
+    /** Keyed by encoded public key. Guarded by the map's monitor. */
     private static final Map<ByteBuffer, ECPublicKeyParameters> KEYS = new LinkedHashMap<>(2 * KEYS_MAX, 0.75f, true) {
         @Override
         protected boolean removeEldestEntry(Map.Entry<ByteBuffer, ECPublicKeyParameters> eldest) {
@@ -74,7 +74,7 @@ public final class P256SignatureProvider extends Provider {
         });
     }
 
-    /** Returns the provider to make or check a signature of that algorithm and key with, or null when any will do. */
+    /** Returns this provider's name if it supports the algorithm and key, or null for the default provider. */
     public static @Nullable String providerFor(String algorithm, Key key) {
         boolean fits = algorithm.equals(ALGORITHM)
                 && key instanceof ECKey elliptic
@@ -82,13 +82,12 @@ public final class P256SignatureProvider extends Provider {
         return fits ? NAME : null;
     }
 
-    /** Returns what makes or checks signatures of that algorithm and key. */
     static Signature signature(String algorithm, Key key) throws GeneralSecurityException {
         String provider = providerFor(algorithm, key);
         return provider == null ? Signature.getInstance(algorithm) : Signature.getInstance(algorithm, provider);
     }
 
-    /** Checks that a certificate is signed with the private half of a key. */
+    /** Verifies a certificate's signature with the issuer's public key. */
     public static void verify(X509Certificate certificate, PublicKey key) throws GeneralSecurityException {
         String provider = providerFor(certificate.getSigAlgName(), key);
         if (provider == null) {
@@ -98,7 +97,7 @@ public final class P256SignatureProvider extends Provider {
         }
     }
 
-    /** Returns the provider for all signatures of a path that ends at a root, or null. */
+    /** Returns this provider's name if it supports every signature of a path from leaf to root, otherwise null. */
     static @Nullable String providerFor(List<X509Certificate> path) {
         for (int i = 0; i + 1 < path.size(); i++) {
             if (providerFor(path.get(i).getSigAlgName(), path.get(i + 1).getPublicKey()) == null) {

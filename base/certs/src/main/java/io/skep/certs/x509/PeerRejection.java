@@ -7,26 +7,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The reason why a peer was rejected in a TLS handshake. */
 public enum PeerRejection {
-    /** It showed no certificate where one is required. */
+    /** A certificate is required, but the peer presented none. */
     MISSING,
-    /** Its certificate was not issued by an authority that is trusted here. */
+    /** The certificate was not issued by a trusted CA. */
     UNKNOWN_ISSUER,
     EXPIRED,
     NOT_YET_VALID,
-    /** Its certificate was not made for a client, or not for a server. */
+    /** The certificate's extended key usage does not allow the peer's role as client or server. */
     WRONG_PURPOSE,
-    /** Its certificate is of another server than the one that was called. */
+    /** The certificate does not contain the expected server name. */
     WRONG_NAME,
-    /** Anything else: damaged, forged, or made with an algorithm that is no longer safe. */
+    /** Any other reason: the certificate is malformed, forged, or uses an insecure algorithm. */
     INVALID;
 
     /** A rejection and its log message. */
     public record Reason(PeerRejection rejection, String message) {}
 
     /**
-     * Looks into a failed handshake for the reason why this side refused the peer.
+     * Extracts from a handshake failure the reason why this side rejected the peer.
      *
-     * @return empty when the failure has another cause: the peer refused us, spoke no TLS, or went away
+     * @return empty for other causes: the peer rejected this side, did not use TLS, or disconnected
      */
     public static Optional<Reason> of(Throwable failure) {
         @Nullable Throwable cause = failure;
@@ -34,7 +34,7 @@ public enum PeerRejection {
             if (cause instanceof PeerRejectedException refused) {
                 return Optional.of(new Reason(refused.rejection(), String.valueOf(refused.getMessage())));
             }
-            // The JDK refuses a client without a certificate itself, and this text is the only trace it leaves.
+            // The JDK itself rejects a client without a certificate, and only this message identifies that case.
             if (cause instanceof SSLException
                     && String.valueOf(cause.getMessage())
                             .toLowerCase(Locale.ROOT)

@@ -24,15 +24,13 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
     public static final String ENCRYPTED_PRIVATE_KEY = "ENCRYPTED PRIVATE KEY";
     public static final String CERTIFICATE_REQUEST = "CERTIFICATE REQUEST";
 
-    /** Longest text that {@link #parse} looks at, in bytes: hundreds of certificates. */
+    /** The input limit of {@link #parse} in bytes, enough for hundreds of certificates. */
     static final int MAXIMUM_SIZE = 1 << 20;
 
     private static final String BEGIN = "-----BEGIN ";
     private static final String END = "-----END ";
     private static final String DASHES = "-----";
-    /**
-     * A byte-order mark, also as the single bytes of UTF-8. Files that were put together have one before each block.
-     */
+    /** A byte order mark, decoded or as raw UTF-8 bytes. Concatenated files can have one before each block. */
     private static final Pattern MARK = Pattern.compile("^(\uFEFF|\u00ef\u00bb\u00bf)");
 
     private static final Pattern HEADER_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9-]*");
@@ -95,7 +93,7 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
         return blocks;
     }
 
-    /** A character for each byte, as what stands around the blocks may be in any encoding. */
+    /** Decodes UTF-16, or else one character per byte, because the text between blocks may be in any encoding. */
     private static String characters(ByteString text, String source) throws CredentialException {
         byte[] bytes = text.toByteArray();
         try {

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Generates, encodes and parses private keys in PEM format, including the variants that openssl writes. */
 public final class PrivateKeys {
-    /** Rounds of PBKDF2 with HMAC-SHA512 for keys under a passphrase (OWASP's figure of 2023). */
+    /** PBKDF2-HMAC-SHA512 iterations for passphrase-protected keys (OWASP's 2023 recommendation). */
     private static final int PASSPHRASE_ROUNDS = 210_000;
 
     private static final String PASSPHRASE_SCHEME = "PBEWithHmacSHA512AndAES_256";
@@ -95,7 +95,7 @@ public final class PrivateKeys {
                     new PBEParameterSpec(salt, PASSPHRASE_ROUNDS, new IvParameterSpec(iv)));
             byte[] encrypted = cipher.doFinal(key.getEncoded());
             spec.clearPassword();
-            // The JDK's own class for this structure does not know the identifier of its own algorithm.
+            // The JDK's EncryptedPrivateKeyInfo does not know the OID of the JDK's own algorithm.
             byte[] info = new org.bouncycastle.asn1.pkcs.EncryptedPrivateKeyInfo(
                             new AlgorithmIdentifier(
                                     PKCSObjectIdentifiers.id_PBES2,
@@ -110,11 +110,11 @@ public final class PrivateKeys {
     }
 
     /**
-     * Reads the first private key of a PEM text: PKCS#8, PKCS#8 under a passphrase, PKCS#1, SEC 1, and the last two
-     * under a passphrase in openssl's older way.
+     * Parses the first private key of a PEM text: PKCS#8 (plain or encrypted), or PKCS#1 or SEC 1 (plain or with
+     * openssl's legacy encryption).
      *
      * @param source names the text in errors
-     * @param passphrase null when none is known
+     * @param passphrase null if unknown
      */
     public static PrivateKey parse(ByteString text, String source, char @Nullable [] passphrase)
             throws CredentialException {
@@ -173,7 +173,7 @@ public final class PrivateKeys {
                             + "\"; convert it with: openssl pkcs8 -topk8 -nodes");
             };
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
-            // One wrong passphrase in 256 passes the padding's check and shows only here.
+            // One wrong passphrase in 256 passes the padding check and is detected only here.
             throw encrypted
                     ? wrongPassphrase(source, e)
                     : new CredentialException(source + " contains a malformed or unsupported private key", e);
@@ -204,7 +204,7 @@ public final class PrivateKeys {
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(content);
         try {
             AlgorithmParameters parameters = info.getAlgParameters();
-            // For PBES2 the parameters' text, not the algorithm's name, says which cipher and which hash.
+            // For PBES2, the cipher and hash are named by the parameters' toString(), not by the algorithm name.
             String algorithm = parameters == null || !info.getAlgName().equals("PBES2")
                     ? info.getAlgName()
                     : parameters.toString();

@@ -49,7 +49,7 @@ class P256SignatureProviderTest {
         byte[] first = signer.sign();
         signer.update(text);
         byte[] second = signer.sign();
-        // The secret number of each signature is another one: two with the same would give the key away.
+        // Each signature needs a fresh nonce: reusing one would reveal the key.
         assertThat(Arrays.copyOf(second, 36)).isNotEqualTo(Arrays.copyOf(first, 36));
         for (byte[] signature : new byte[][] {first, second}) {
             Signature verifier = Signature.getInstance(P256SignatureProvider.ALGORITHM, "SunEC");
@@ -64,7 +64,7 @@ class P256SignatureProviderTest {
         byte[] signature = sign(keys, new byte[] {1});
         assertThatThrownBy(() -> check(keys, new byte[] {1}, new byte[] {1, 2, 3}))
                 .isInstanceOf(SignatureException.class);
-        // r = s = 0, which a careless implementation takes for good.
+        // r = s = 0, which a flawed implementation accepts.
         assertThat(check(keys, new byte[] {1}, new byte[] {0x30, 6, 2, 1, 0, 2, 1, 0}))
                 .isFalse();
         byte[] longer = Arrays.copyOf(signature, signature.length + 1);

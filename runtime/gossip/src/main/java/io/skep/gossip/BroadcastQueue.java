@@ -19,7 +19,7 @@ import java.util.TreeSet;
 final class BroadcastQueue {
     static final int BROADCASTS_MAX = 8192;
 
-    /** How many pieces of news that do not fit are tried before a datagram is full enough. */
+    /** How many broadcasts may fail to fit before a datagram is considered full. */
     private static final int MISFITS_MAX = 16;
 
     private record Broadcast(Object subject, ByteString message, int sent, long sequence) {}
@@ -30,7 +30,7 @@ final class BroadcastQueue {
     private final Map<Object, Broadcast> bySubject = new HashMap<>();
     private long sequence;
 
-    /** Adds news that is to be sent so many times more than usually. */
+    /** Queues a broadcast, with {@code moreSendings} transmissions beyond the retransmit limit. */
     void add(Object subject, ByteString message, int moreSendings) {
         keep(new Broadcast(subject, message, -moreSendings, sequence++));
         if (order.size() > BROADCASTS_MAX) {
@@ -42,12 +42,12 @@ final class BroadcastQueue {
         return order.size();
     }
 
-    /** Whether there is something that hardly anybody was told yet. */
+    /** Whether a broadcast is unsent, or has used only its extra transmissions. */
     boolean hasUnsent() {
         return !order.isEmpty() && order.first().sent <= 0;
     }
 
-    /** Returns how many sendings more than usually are left for what is to go first. */
+    /** Returns the extra transmissions that remain for the first broadcast in the queue. */
     int extraTransmits() {
         return order.isEmpty() ? 0 : Math.max(0, -order.first().sent);
     }
@@ -58,10 +58,10 @@ final class BroadcastQueue {
     }
 
     /**
-     * Returns messages for one datagram. One that is too long for any goes alone.
+     * Returns the messages for one datagram. An oversized message is returned alone.
      *
-     * @param overheadBytes what each message costs beside its length
-     * @param sendingsMax after how many sendings a message is forgotten
+     * @param overheadBytes the framing overhead per message
+     * @param sendingsMax the number of transmissions after which a message is dropped
      */
     List<ByteString> take(int bytesMax, int overheadBytes, int sendingsMax) {
         List<Broadcast> taken = new ArrayList<>();

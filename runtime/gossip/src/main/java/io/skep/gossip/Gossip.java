@@ -14,10 +14,10 @@ import java.util.function.Supplier;
  * reachable. Nothing is sent until keys are set.
  */
 public interface Gossip extends AutoCloseable {
-    /** Where an address is: values are {@link io.skep.gossip.wire.PeerRecord}, keys the ids of endpoints. */
+    /** The table that locates endpoints: {@link io.skep.gossip.wire.PeerRecord} by endpoint id. */
     String PEERS = "overlay_peer_table";
 
-    /** What an address is called and serves: {@link io.skep.gossip.wire.EndpointRecord} under the same keys. */
+    /** The table of DNS names and services: {@link io.skep.gossip.wire.EndpointRecord} by endpoint id. */
     String ENDPOINTS = "endpoint_table";
 
     /**
@@ -74,7 +74,7 @@ public interface Gossip extends AutoCloseable {
 
     /** Receives events in order on one thread. Must not block. */
     interface Listener {
-        /** An entry is new or has another value or owner. */
+        /** An entry was created, or its value or owner changed. */
         void put(Entry entry);
 
         /** An entry is gone: deleted, its owner is gone, or this node left the network. */
@@ -95,15 +95,15 @@ public interface Gossip extends AutoCloseable {
         void membersChanged(Map<String, Member> byName);
     }
 
-    /** The keys of the cluster. Give all of them at each change; a rotation follows from their times. */
+    /** Replaces all encryption keys. Their Lamport times determine the primary key, and so drive rotation. */
     void setKeys(List<Key> keys);
 
     /** Sets the manager addresses to join through. They are tried until one responds, and again when isolated. */
     void setSeeds(List<InetAddress> managers);
 
     /**
-     * Sets the Docker Engines that a manager invites while they are not members. An engine that has missed its managers
-     * looks for them only once a minute.
+     * Sets the Docker Engines that a manager contacts while they are not members. An engine that has failed to reach
+     * its managers retries only once a minute.
      *
      * @param nodes called on the gossip thread; must not block
      */
@@ -115,13 +115,13 @@ public interface Gossip extends AutoCloseable {
     /** Leaves a network: this node's entries are removed everywhere, and remote entries locally. */
     void leave(String networkId);
 
-    /** Puts an own entry, or changes it. */
+    /** Creates or updates an entry that this node owns. */
     void put(String networkId, String table, String key, ByteString value);
 
     /** Acknowledges an entry to its owner. Only Skep nodes understand the message, and it may be lost. */
     void acknowledge(Entry entry, Change change);
 
-    /** Removes an own entry. */
+    /** Removes an entry that this node owns. */
     void remove(String networkId, String table, String key);
 
     /**

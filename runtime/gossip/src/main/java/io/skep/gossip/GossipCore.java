@@ -23,7 +23,7 @@ public final class GossipCore {
     private static final int SEEK_MILLIS_MAX = 10_000;
     private static final int INVITATIONS_AT_ONCE = 8;
 
-    /** An engine that takes part under another address, as behind NAT, is not invited for ever. */
+    /** Limits the attempts per Docker Engine, which may be a member under another address, as behind NAT. */
     private static final int INVITATIONS_MAX = 6;
 
     private final TimerQueue timers;
@@ -36,12 +36,12 @@ public final class GossipCore {
     private boolean started;
 
     /**
-     * Makes a node that is silent until it is started.
+     * Creates a node that sends nothing until it is started.
      *
-     * @param name of this node among others, see {@link GossipNode#newName}
-     * @param address where others reach it
-     * @param meta what it says of itself
-     * @param nowMillis a time that only grows, as all times that it is given
+     * @param name the unique node name; see {@link GossipNode#newName}
+     * @param address the advertised address
+     * @param meta the node's memberlist metadata
+     * @param nowMillis monotonic, like all times passed to this class
      */
     public GossipCore(
             String name,
@@ -56,7 +56,7 @@ public final class GossipCore {
         this.seek = timers.new CoalescingTimer(this::contactSeeds);
     }
 
-    /** Starts to talk. What was wanted before is done now. */
+    /** Starts the protocol, including the operations requested so far. */
     public void start(long nowMillis) {
         started = true;
         timers.advance(nowMillis);
@@ -109,25 +109,24 @@ public final class GossipCore {
         }
     }
 
-    /** Takes a message of a stream and returns the answer, if there is one. */
+    /** Handles a stream message, and returns the response or null. */
     public byte @Nullable [] handleStream(ByteBuffer plain) {
         MemberlistMessage answer = tables.membership().handleStream(MemberlistCodec.readStream(plain));
         return answer == null ? null : MemberlistCodec.encodeStream(answer);
     }
 
-    /** Whether there is nothing that others have still to be told. */
+    /** Whether no membership broadcasts remain to be sent. */
     public boolean isIdle() {
         return tables.membership().isIdle();
     }
 
-    /** Does what has become due. To be called before each input too, so that it comes at the right time. */
+    /** Runs the due timers. Also call it before each input, so that the input is handled at the current time. */
     public void advance(long nowMillis) {
         if (started) {
             timers.advance(nowMillis);
         }
     }
 
-    /** Returns when something is due next. */
     public long nextDeadline() {
         return started ? timers.nextDeadline() : Long.MAX_VALUE;
     }
@@ -149,7 +148,7 @@ public final class GossipCore {
         }
     }
 
-    /** Asks all seeds while none of them is there: this node may be alone, or on the wrong side of a cut network. */
+    /** Contacts all seeds while none is a live member: this node may be alone, or partitioned from them. */
     private void contactSeeds() {
         inviteEngines();
         Memberlist membership = tables.membership();

@@ -15,10 +15,10 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>Not thread-safe.
  */
 final class GossipKeyring {
-    /** By how much sealed bytes are longer. */
+    /** The bytes that encryption adds: version, nonce and tag. */
     static final int OVERHEAD_BYTES = 1 + 12 + 16;
 
-    /** The head of a sealed message in a stream: its kind and the length of what follows. */
+    /** The header size of an encrypted stream message: its type and payload length. */
     static final int HEAD_BYTES = 5;
 
     private static final byte ENCRYPTED = 10;
@@ -27,13 +27,13 @@ final class GossipKeyring {
     private static final byte VERSION = 1;
     private static final byte[] NO_HEAD = {};
 
-    /** The first seals. It is also what opens most messages. */
+    /** The primary key comes first. It encrypts, and also decrypts most messages. */
     private final List<SecretKeySpec> keys = new ArrayList<>();
 
     private final RandomGenerator random;
     private final AesGcm cipher = new AesGcm();
 
-    /** @param random makes nonces, so it has to be a secure one */
+    /** @param random generates nonces, so it must be cryptographically secure */
     GossipKeyring(List<Gossip.Key> keys, RandomGenerator random) {
         if (keys.isEmpty()) {
             throw new IllegalArgumentException("at least one gossip key is required");
@@ -49,7 +49,7 @@ final class GossipKeyring {
         return encrypt(plain, NO_HEAD);
     }
 
-    /** Seals a message for a stream, its head included. */
+    /** Encrypts a stream message and prepends its header. */
     byte[] encryptStream(byte[] plain) {
         return encrypt(
                 plain,
@@ -59,7 +59,7 @@ final class GossipKeyring {
                         .array());
     }
 
-    /** Returns how many bytes follow a head in a stream. */
+    /** Returns the payload length from a stream message's header. */
     static int length(ByteBuffer head) {
         int length = head.getInt(1);
         if (head.get(0) != ENCRYPTED || length < OVERHEAD_BYTES || length > MemberlistCodec.STREAM_BYTES_MAX) {
@@ -73,7 +73,7 @@ final class GossipKeyring {
         return decrypt(encrypted, NO_HEAD);
     }
 
-    /** Opens a message of a stream, its head included. */
+    /** Decrypts a stream message that starts with its header. */
     ByteBuffer decryptStream(ByteBuffer encrypted) {
         byte[] head = new byte[HEAD_BYTES];
         encrypted.get(head);

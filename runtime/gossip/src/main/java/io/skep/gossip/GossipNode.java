@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * and {@link #STREAM_MILLIS} per connection.
  */
 public final class GossipNode implements Gossip {
-    /** Where engines listen; they cannot be told another. */
+    /** The gossip port, which is not configurable in Docker Engine. */
     public static final int PORT = 7946;
 
     private static final int INBOUND_MAX = 64;
@@ -63,7 +63,7 @@ public final class GossipNode implements Gossip {
     private final GossipCore core;
     private final Thread thread;
 
-    /** From then on the listener hears nothing more. */
+    /** Once set, the listener receives no more events. */
     private volatile boolean ending;
 
     private @Nullable GossipKeyring keyring;
@@ -72,12 +72,12 @@ public final class GossipNode implements Gossip {
     private long complainedMillis = -WARN_INTERVAL_MILLIS;
 
     /**
-     * Opens the port and starts.
+     * Binds the port and starts the gossip thread.
      *
-     * @param name of this node among others, see {@link #newName}. Whoever starts again within seconds and keeps it is
-     *     not missed
-     * @param bind where to listen
-     * @param advertised where others reach this node; they have to use the same port
+     * @param name the unique node name; see {@link #newName}. A node that restarts under the same name within seconds
+     *     is not declared dead
+     * @param bind the listen address
+     * @param advertised the advertised address; all nodes must use the same port
      */
     public GossipNode(String name, InetSocketAddress bind, InetAddress advertised, Listener listener)
             throws IOException {
@@ -199,11 +199,11 @@ public final class GossipNode implements Gossip {
 
     private void await() {
         if (Thread.currentThread().equals(thread)) {
-            // The listener closes: the thread ends after that.
+            // Called from the listener: the gossip thread exits after it returns.
             return;
         }
         try {
-            // The listener may just now wait for a lock of the caller.
+            // The wait is bounded, because the listener may be blocked on a lock that the caller holds.
             if (!thread.join(Duration.ofMillis(2 * LEAVE_TIMEOUT_MILLIS))) {
                 closeSockets();
             }
@@ -256,7 +256,7 @@ public final class GossipNode implements Gossip {
         }
     }
 
-    /** Nothing that comes from outside, and no fault in what it leads to, ends the thread. */
+    /** Logs an action's exceptions, so that neither bad input nor a bug in its handling stops the gossip thread. */
     private static void guard(String what, Runnable action) {
         try {
             action.run();
@@ -314,7 +314,7 @@ public final class GossipNode implements Gossip {
     }
 
     private void accept() throws IOException {
-        // If that fails, for want of file descriptors, it would at once be tried again, and fail again.
+        // Back off in case accept fails, as when file descriptors run out. Otherwise the loop would spin on the error.
         connections.interestOps(0);
         acceptAgainMillis = now() + ACCEPT_AGAIN_MILLIS;
         for (SocketChannel channel = server.accept(); channel != null; channel = server.accept()) {

@@ -7,14 +7,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends gossip messages over a real or simulated network. */
 public interface GossipTransport {
-    /** Sends bytes that may be lost. */
+    /** Sends a datagram, which may be lost. */
     void sendDatagram(InetSocketAddress to, byte[] message);
 
     /**
-     * Sends bytes by a connection of their own.
+     * Sends a message on a new connection.
      *
-     * @param answer takes what comes back by it, later, if anything does within the time. Not given when nothing is
-     *     expected
+     * @param answer called asynchronously if a response arrives before the timeout; null if none is expected
      */
     void sendStream(InetSocketAddress to, byte[] message, long timeoutMillis, @Nullable Consumer<ByteBuffer> answer);
 }

@@ -47,7 +47,7 @@ final class Lzw {
             if (code > highest) {
                 throw new MalformedMessageException("LZW data contains an undefined code");
             }
-            // The code that this very step defines is the text before, and its first byte again.
+            // A code that this step itself defines expands to the previous string plus its first byte.
             boolean own = code == highest && last >= 0;
             int start = text.length;
             int at = code;
@@ -75,7 +75,7 @@ final class Lzw {
             highest++;
             if (highest == 1 << width) {
                 if (width == WIDTH_MAX) {
-                    // Full: nothing more is defined until all is cleared.
+                    // The table is full: no codes are defined until the next clear code.
                     last = -1;
                     highest--;
                 } else {

@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  * gossiped to a few random nodes, and every 30 seconds two nodes exchange their full state (push/pull).
  */
 final class Memberlist {
-    /** Protocols that engines understand: least, most and current; the same of the layer above. */
+    /** The minimum, maximum and current protocol versions of Docker Engine's memberlist, then those of its delegate. */
     static final ByteString VERSIONS = ByteString.copyFrom(new byte[] {1, 5, 2, 0, 0, 0});
 
-    /** A datagram without its encryption. */
+    /** The maximum datagram size before encryption. */
     static final int DATAGRAM_BYTES = 1400 - GossipKeyring.OVERHEAD_BYTES;
 
     static final int GOSSIP_MILLIS = 200;
@@ -55,32 +55,32 @@ final class Memberlist {
     private static final int FAILED_MAX = 16;
     private static final long RETRY_FAILED_MILLIS = 24 * 60 * 60 * 1000L;
 
-    /** Fresh news waits this long for more of it, so that it goes in one datagram. */
+    /** How long a new broadcast is delayed, to batch it with others in one datagram. */
     static final int FRESH_MILLIS = 10;
 
-    /** The least time between two datagrams to the same. */
+    /** The minimum interval between gossip rounds. */
     static final int PAUSE_MILLIS = 50;
 
     /** The layer above memberlist, which piggybacks its own data on gossip and receives membership events. */
     interface Delegate {
-        /** Returns all that it knows, for another node. */
+        /** Returns the delegate's state for a push/pull exchange. */
         ByteString localState(boolean join);
 
         void mergeRemoteState(ByteString state);
 
         void handleMessage(ByteString body);
 
-        /** A node is there, for the first time or again. */
+        /** A node has joined or rejoined. */
         void nodeJoined(MemberlistNode node);
 
         void nodeLeft(MemberlistNode node);
 
-        /** Returns news for all nodes that fits into a datagram. */
+        /** Returns as many cluster-wide broadcasts as fit in a datagram. */
         List<ByteString> takeBroadcasts(int bytesMax, int overheadBytes, int sendingsMax);
 
         boolean hasBroadcasts();
 
-        /** Returns what goes to a node along with a ping; may be empty. */
+        /** Returns the data to piggyback on a ping; may be empty. */
         ByteString pingPayload(MemberlistNode node);
     }
 
@@ -147,12 +147,12 @@ final class Memberlist {
         return self;
     }
 
-    /** How many sendings a message gets so that all of some nodes hear of it. */
+    /** Returns how often a broadcast is transmitted to reach all nodes of a cluster of this size. */
     static int retransmitLimit(int nodeCount) {
         return 4 * (int) Math.ceil(Math.log10(nodeCount + 1.0));
     }
 
-    /** Returns up to so many other nodes at random. */
+    /** Returns up to {@code count} random matching nodes, excluding this one. */
     List<MemberlistNode> randomNodes(int count, Predicate<MemberlistNode> wanted) {
         List<MemberlistNode> found = new ArrayList<>();
         for (MemberlistNode node : nodes.values()) {
@@ -163,7 +163,7 @@ final class Memberlist {
         return pick(found, count, random);
     }
 
-    /** Returns some of a list at random, which it brings into disorder. */
+    /** Returns up to {@code count} random elements. Reorders the list. */
     static <T> List<T> pick(List<T> nodes, int count, RandomGenerator random) {
         int picked = Math.min(count, nodes.size());
         for (int i = 0; i < picked; i++) {
@@ -172,7 +172,7 @@ final class Memberlist {
         return nodes.subList(0, picked);
     }
 
-    /** There is news to tell. */
+    /** Schedules an early gossip round for a new broadcast. */
     void scheduleGossip() {
         gossip.scheduleWithin(Math.max(FRESH_MILLIS, gossipedMillis + PAUSE_MILLIS - timers.now()));
     }
@@ -181,7 +181,7 @@ final class Memberlist {
         return (broadcasts.size() == 0 && !delegate.hasBroadcasts()) || isAlone();
     }
 
-    /** Tells a node all, and hears all from it. */
+    /** Exchanges the full state with a node. */
     void pushPull(InetSocketAddress address, boolean join, Runnable succeeded) {
         transport.sendStream(address, MemberlistCodec.encodeStream(state(join)), STREAM_TIMEOUT_MILLIS, answer -> {
             if (MemberlistCodec.readStream(answer) instanceof PushPull theirs) {
@@ -191,7 +191,7 @@ final class Memberlist {
         });
     }
 
-    /** Says that this node goes. */
+    /** Broadcasts this node's graceful leave. */
     void leave() {
         leaving = true;
         dead(new Dead(self.incarnation, self.name, self.name));
@@ -205,7 +205,7 @@ final class Memberlist {
                     InetSocketAddress source = ping.source() == null ? from : ping.source();
                     send(source, new Ack(ping.sequence()));
                     if (isAlone() && !leaving) {
-                        // Others did not miss this node while it started anew, and so they tell it nothing.
+                        // This node restarted before its peers noticed, so they will not send their state unprompted.
                         pushPull(source, true, () -> {});
                     }
                 }
@@ -232,7 +232,7 @@ final class Memberlist {
         }
     }
 
-    /** Takes a message that came by a stream, and returns the answer if it has one. */
+    /** Handles a stream message, and returns the response or null. */
     @Nullable
     MemberlistMessage handleStream(MemberlistMessage message) {
         return switch (message) {
@@ -254,7 +254,7 @@ final class Memberlist {
         return nodes.values().stream().noneMatch(node -> node != self && node.isPresent());
     }
 
-    /** Another node may have had this address. */
+    /** Whether a ping is for this node, rather than for a previous node at this address. */
     private boolean isFor(Ping ping) {
         return ping.node().isEmpty() || ping.node().equals(self.name);
     }
@@ -278,14 +278,14 @@ final class Memberlist {
                 case ALIVE ->
                     alive(new Alive(node.incarnation(), node.name(), node.address(), node.meta(), node.versions()));
                 case LEFT -> dead(new Dead(node.incarnation(), node.name(), node.name()));
-                // It may object.
+                // Only suspect the node, so that it can refute the claim.
                 case SUSPECT, DEAD -> suspect(new Suspect(node.incarnation(), node.name(), self.name));
             }
         }
         delegate.mergeRemoteState(theirs.user());
     }
 
-    /** The exchange that comes about regularly. */
+    /** Runs the periodic push/pull exchange. */
     private void pushPull() {
         for (MemberlistNode node : randomNodes(1, other -> other.state == State.ALIVE)) {
             pushPull(node.address, false, () -> {});
@@ -307,7 +307,7 @@ final class Memberlist {
         }
     }
 
-    /** Returns the addresses of the nodes that take part. */
+    /** Returns the addresses of the alive and suspect nodes. */
     Set<InetSocketAddress> presentAddresses() {
         return nodes.values().stream()
                 .filter(MemberlistNode::isPresent)
@@ -315,7 +315,7 @@ final class Memberlist {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns whether a node with that address takes part. */
+    /** Whether an alive or suspect node has this address. */
     boolean isPresent(InetSocketAddress address) {
         return nodes.values().stream().anyMatch(node -> node.isPresent() && node.address.equals(address));
     }
@@ -369,7 +369,7 @@ final class Memberlist {
         Ping ping = new Ping(number, node.name, self.address, self.name);
         List<ByteString> messages = new ArrayList<>(List.of(bytes(ping)));
         if (node.state == State.SUSPECT) {
-            // So that it can object.
+            // Send the node the suspicion, so that it can refute it.
             messages.add(bytes(new Suspect(node.incarnation, node.name, self.name)));
         }
         ByteString more = delegate.pingPayload(node);
@@ -407,7 +407,7 @@ final class Memberlist {
         return helpers.size();
     }
 
-    /** Each is probed once before one is probed again. */
+    /** Returns the next node to probe. Every node is probed once per cycle. */
     private @Nullable MemberlistNode next() {
         while (true) {
             if (toProbe.isEmpty()) {
@@ -436,7 +436,7 @@ final class Memberlist {
         });
     }
 
-    /** A node that does not hear from others may be slow itself, and gives them more time. */
+    /** Adjusts the local health score, which scales probe timeouts: a node that misses acks may itself be slow. */
     private void adjustAwareness(int worse) {
         awareness = Math.clamp(awareness + worse, 0, HEALTH_WORST);
     }
@@ -471,7 +471,10 @@ final class Memberlist {
         return nodes.size() < CONFIRMATIONS + 2 ? 0 : CONFIRMATIONS;
     }
 
-    /** It is dead when it has not objected by then. Another accuser shortens that, so the earliest end counts. */
+    /**
+     * Declares a suspect dead unless it refutes in time. Each confirmation schedules a shorter timeout, and the
+     * earliest one applies.
+     */
     private void wait(MemberlistNode node) {
         long suspicion = node.suspicion;
         long passed = timers.now() - node.changedMillis;
@@ -492,7 +495,7 @@ final class Memberlist {
         return (long) Math.max(least, most - (most - least) * Math.log(confirmed + 1.0) / Math.log(expected + 1.0));
     }
 
-    /** This node is not what others say. */
+    /** Refutes a claim about this node by broadcasting a higher incarnation. */
     private void refute(long incarnation) {
         if (leaving) {
             return;
@@ -537,7 +540,7 @@ final class Memberlist {
         if (node == self) {
             boolean same =
                     alive.incarnation() == self.incarnation && alive.meta().equals(self.meta);
-            // One of the same name elsewhere is not this node, whatever is said of it.
+            // Ignore claims about a node with the same name at another address.
             if (alive.address().equals(self.address) && alive.incarnation() >= self.incarnation && !same) {
                 refute(alive.incarnation());
             }

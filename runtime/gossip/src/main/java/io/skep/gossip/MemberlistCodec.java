@@ -34,12 +34,12 @@ final class MemberlistCodec {
     static final int DATAGRAM_BYTES_MAX = 1 << 16;
     static final int STREAM_BYTES_MAX = 20 << 20;
 
-    /** Messages that fit into one datagram. */
+    /** The most messages in one compound message. */
     static final int COMPOUND_MAX = 255;
 
     private static final int NODES_MAX = 100_000;
 
-    /** By their numbers. */
+    /** Indexed by wire value. */
     private static final List<State> STATES = List.of(State.ALIVE, State.SUSPECT, State.DEAD, State.LEFT);
 
     private static final int PING = 0;
@@ -58,12 +58,10 @@ final class MemberlistCodec {
 
     private MemberlistCodec() {}
 
-    /** Returns a message as it is in a datagram. */
     static byte[] encodeDatagram(MemberlistMessage message) {
         return encode(message, false);
     }
 
-    /** Returns a message as it is in a stream. */
     static byte[] encodeStream(MemberlistMessage message) {
         return encode(message, true);
     }
@@ -84,7 +82,7 @@ final class MemberlistCodec {
         return out.toByteArray();
     }
 
-    /** Reads a datagram. What is unknown in it is left out. */
+    /** Decodes a datagram, and skips messages of unknown types. */
     static List<MemberlistMessage> readDatagram(ByteBuffer in) {
         ByteBuffer plain = in;
         if (plain.remaining() >= 5 && plain.get(plain.position()) == HAS_CRC) {

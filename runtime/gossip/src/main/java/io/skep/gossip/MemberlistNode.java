@@ -17,10 +17,10 @@ final class MemberlistNode {
     State state = State.DEAD;
     long changedMillis;
 
-    /** Who suspects it; the time that is left to it depends on how many do. */
+    /** The nodes that suspect this one. Their number determines the suspicion timeout. */
     final Set<String> accusers = new HashSet<>();
 
-    /** Tells one suspicion from the next. */
+    /** Incremented at each state change, to invalidate earlier suspicion timers. */
     long suspicion;
 
     MemberlistNode(String name, InetSocketAddress address) {
@@ -28,7 +28,6 @@ final class MemberlistNode {
         this.address = address;
     }
 
-    /** Whether it takes part: not dead, and did not leave. */
     boolean isPresent() {
         return state == State.ALIVE || state == State.SUSPECT;
     }
@@ -44,7 +43,7 @@ final class MemberlistNode {
         return new NodeState(name, address, meta, incarnation, state, versions);
     }
 
-    /** Whether it runs Skep: engines of Docker say nothing of themselves. */
+    /** Whether the node runs Skep. Docker Engines send no metadata. */
     boolean isSkep() {
         return !meta.isEmpty();
     }

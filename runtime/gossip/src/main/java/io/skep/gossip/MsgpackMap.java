@@ -26,7 +26,7 @@ final class MsgpackMap {
         this.values = values;
     }
 
-    /** Reads one map and leaves the buffer behind it. */
+    /** Reads one map and advances the buffer past it. */
     static MsgpackMap read(ByteBuffer in) {
         try {
             int count = mapSize(in.get() & 0xff, in);
@@ -66,7 +66,7 @@ final class MsgpackMap {
         return bytes(name).toStringUtf8();
     }
 
-    /** Returns the value, or null if it is nil or of a kind that no field has. */
+    /** Returns the value, or null if it is nil or of an unused type. */
     private static @Nullable Object value(ByteBuffer in, int depth) {
         int type = in.get() & 0xff;
         if (type < 0x80) {

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * second's ping, and bulk sync as soon as these differ, but not while they match.
  */
 final class NetworkDb implements Memberlist.Delegate {
-    /** Bytes of a value that still reach others. */
+    /** The largest value that can be delivered to other nodes. */
     static final int VALUE_BYTES_MAX = 32 << 10;
 
     private static final int REMEMBER_DELETED_SECONDS = 1800;
@@ -59,19 +59,19 @@ final class NetworkDb implements Memberlist.Delegate {
     private static final int REAP_MILLIS = 5000;
     private static final int SYNC_MILLIS = 30_000;
 
-    /** How many nodes a newcomer of a network asks for its entries. */
+    /** How many peers a node bulk syncs with after it joins a network. */
     private static final int FIRST_SYNCS = 3;
 
-    /** How many nodes are told of an own change at once. The others hear it from them. */
+    /** How many peers receive a local change directly. They relay it to the rest. */
     private static final int FRESH_NODES = 64;
 
-    /** How many engines are told all entries again when a network is new here. */
+    /** How many Docker Engines get a second bulk sync after this node joins a network. */
     private static final int AFFIRM_NODES = 16;
 
-    /** How long a network's news says with each change that this node takes part. */
+    /** How long after joining a network this node sends its join event with each change. */
     private static final int INTRODUCE_MILLIS = 60_000;
 
-    /** An own entry of an earlier life is deleted if it was not put again within this time. */
+    /** An entry that this node owned before a restart is deleted unless it is put again within this time. */
     private static final int RECLAIM_MILLIS = 20_000;
 
     private static final int RETRY_GONE_MILLIS = 1000;
@@ -79,7 +79,7 @@ final class NetworkDb implements Memberlist.Delegate {
     private static final int HEAL_MILLIS = 500;
     private static final int GREET_MILLIS = 50;
 
-    /** Until then all nodes have heard of one that is new, and of its networks. */
+    /** The time for all nodes to learn of a new node and its networks. */
     private static final int KNOWN_MILLIS = 2000;
 
     /** How many checksums fit into a datagram beside a ping. */
@@ -88,7 +88,7 @@ final class NetworkDb implements Memberlist.Delegate {
     private static final int BULK_BROADCASTS_MAX = 500;
     private static final int DEPTH_MAX = 4;
 
-    /** What a message of several costs beside them, and each of them beside its length. */
+    /** The overhead of a compound message and, below, of each message in it. */
     private static final int ENVELOPE_BYTES = 16;
 
     private static final int MESSAGE_BYTES = 8;
@@ -99,10 +99,12 @@ final class NetworkDb implements Memberlist.Delegate {
         private boolean attached;
         private long attachedMillis;
 
-        /** Whether others were asked for their entries. */
+        /** Whether the initial bulk sync was requested. */
         private boolean asked;
 
-        /** Whether somebody told all entries. Before, nothing is passed on: others know it. */
+        /**
+         * Whether a bulk sync was received. Until then, events are not rebroadcast, because peers already have them.
+         */
         private boolean synced;
 
         private final NetworkTable entries = new NetworkTable();
@@ -110,22 +112,22 @@ final class NetworkDb implements Memberlist.Delegate {
         private final TimerQueue.CoalescingTimer gossip = timers.new CoalescingTimer(() -> gossip(this));
         private long gossipedMillis;
 
-        /** Whether the latest checksum of another node since the last regular exchange was the own one. */
+        /** Whether the latest peer checksum since the last periodic sync matched the local one. */
         private boolean agreed;
 
-        /** Until then a difference leads to no further exchange. */
+        /** Until this time, a checksum mismatch does not trigger another sync. */
         private long repairingMillis;
 
         private NetworkState(String id) {
             this.id = id;
         }
 
-        /** Whether it takes part, and has no news that others may just not have heard yet. */
+        /** Whether the network is joined and has no pending broadcasts that could explain a checksum mismatch. */
         private boolean isSettled() {
             return attached && news.size() == 0;
         }
 
-        /** There is news to tell. */
+        /** Schedules an early gossip round for a new broadcast. */
         private void hurry() {
             gossip.scheduleWithin(
                     Math.max(Memberlist.FRESH_MILLIS, gossipedMillis + Memberlist.PAUSE_MILLIS - timers.now()));
@@ -141,7 +143,7 @@ final class NetworkDb implements Memberlist.Delegate {
     private final Map<String, NetworkDbPeer> peers = new TreeMap<>();
     private final Map<String, NetworkState> networks = new TreeMap<>();
 
-    /** Networks of this node, those that it left too. */
+    /** This node's network memberships, including the networks that it has left. */
     private final Map<String, Attachment> attachments = new TreeMap<>();
 
     private final BroadcastQueue nodeBroadcasts = new BroadcastQueue();
@@ -225,7 +227,7 @@ final class NetworkDb implements Memberlist.Delegate {
             return;
         }
         if (own != null && !disables(table, own.value(), value)) {
-            // Engines take a change for nothing else than the end of a service's part in an entry.
+            // Docker Engines apply an update only if it disables a service endpoint, so delete and recreate the entry.
             TableEntry deleted = deleted(own.value());
             TableEntry created = new TableEntry(++tableClock, self, value);
             network.entries.put(place, created);
@@ -329,7 +331,7 @@ final class NetworkDb implements Memberlist.Delegate {
             if (other.node.address.equals(node.address)
                     && !other.node.name.equals(node.name)
                     && other.presence != Presence.LEFT) {
-                // It started anew under another name.
+                // The node has restarted under a new name.
                 removePeer(other, Presence.LEFT, listener::orphaned);
             }
         }
@@ -402,7 +404,8 @@ final class NetworkDb implements Memberlist.Delegate {
             }
             network.agreed = peer.isInNetwork(id) && checksum == network.entries.checksum();
             if (!network.agreed && timers.now() >= network.repairingMillis) {
-                // A difference may last, as while nodes disagree on who is dead: at most 1,000 entries a second then.
+                // A mismatch may persist, as while nodes disagree on membership, so sync at most 1,000 entries a
+                // second.
                 network.repairingMillis = timers.now() + network.entries.size();
                 peer.missed = true;
                 heal.scheduleWithin(0);
@@ -453,7 +456,7 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Returns whether that was new. */
+    /** Applies a node event, and returns whether it was new. */
     private boolean nodeEvent(NodeEvent event) {
         networkClock = witness(networkClock, event.getLTime());
         NetworkDbPeer peer = peers.get(event.getNodeName());
@@ -475,7 +478,7 @@ final class NetworkDb implements Memberlist.Delegate {
         return false;
     }
 
-    /** Returns whether that was new. */
+    /** Applies a network event, and returns whether it was new. */
     private boolean networkEvent(NetworkEvent event) {
         networkClock = witness(networkClock, event.getLTime());
         String id = event.getNetworkId();
@@ -555,7 +558,6 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Tells the listener what an entry has become. */
     private void notifyListener(String networkId, EntryKey place, @Nullable TableEntry before, TableEntry now) {
         TableEntry was = TableEntry.live(before);
         if (now.isTombstone()) {
@@ -569,7 +571,9 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Somebody says of an own entry what is not so: from an earlier life of this node, or very late. */
+    /**
+     * Corrects a stale claim about one of this node's entries, from before a restart or from a long-delayed message.
+     */
     private void correct(NetworkState network, EntryKey place, @Nullable TableEntry own, TableEvent event) {
         boolean deletes = event.getType() == TableEvent.Type.DELETE;
         if (own != null && own.owner().equals(self)) {
@@ -602,7 +606,7 @@ final class NetworkDb implements Memberlist.Delegate {
         news(network, place, deleted);
     }
 
-    /** Somebody says of an own network what is not so. */
+    /** Corrects a stale claim about this node's membership in a network. */
     private void correct(String networkId, long time, boolean leaves) {
         Attachment own = attachments.get(networkId);
         boolean attached = own != null && !own.leaving();
@@ -634,7 +638,7 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Sends a node all entries of networks. */
+    /** Sends a peer a bulk sync with all entries of these networks. */
     private void sync(NetworkDbPeer peer, Collection<String> networkIds, boolean unsolicited) {
         long now = timers.now();
         List<ByteString> events = new ArrayList<>();
@@ -652,7 +656,7 @@ final class NetworkDb implements Memberlist.Delegate {
                 }
             });
         }
-        // The answer's time has to be later than that of the question.
+        // A response's Lamport time must be later than the request's.
         BulkSyncMessage sync = BulkSyncMessage.newBuilder()
                 .setLTime(++tableClock)
                 .setUnsolicited(unsolicited)
@@ -664,7 +668,7 @@ final class NetworkDb implements Memberlist.Delegate {
         transport.sendStream(peer.node.address, MemberlistCodec.encodeStream(message), 10_000, null);
     }
 
-    /** The exchange of all entries that comes about regularly. */
+    /** Runs the periodic bulk sync. */
     private void sync() {
         timers.schedule(SYNC_MILLIS, this::sync);
         Set<String> done = new LinkedHashSet<>();
@@ -672,7 +676,7 @@ final class NetworkDb implements Memberlist.Delegate {
             if (!network.attached || done.contains(network.id)) {
                 continue;
             }
-            // Who was asked and did not answer: that must not keep news back for ever.
+            // An unanswered initial sync must not suppress rebroadcasts forever.
             network.synced = true;
             for (NetworkDbPeer peer : pick(peersIn(network.id), 1)) {
                 if (!network.agreed || !peer.node.isSkep()) {
@@ -685,7 +689,7 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Asks nodes of which something was missed for all they know. */
+    /** Runs a full sync with one of the peers whose updates this node has missed. */
     private void resync() {
         List<NetworkDbPeer> missed = where(peer -> peer.missed && peer.presence == Presence.ACTIVE);
         for (NetworkDbPeer peer : pick(missed, 1)) {
@@ -696,11 +700,11 @@ final class NetworkDb implements Memberlist.Delegate {
                 }
             });
         }
-        // That one knows of the others.
+        // That peer also has the state of the others.
         missed.forEach(peer -> peer.missed = false);
     }
 
-    /** Nodes that did not say farewell may be there again, behind a network that was cut. */
+    /** Retries a failed node, which may be reachable again after a partition. */
     private void reconnectFailed() {
         List<NetworkDbPeer> failed = where(peer -> peer.presence == Presence.FAILED);
         long latest =
@@ -726,14 +730,14 @@ final class NetworkDb implements Memberlist.Delegate {
                 .removeIf(peer -> peer.presence != Presence.ACTIVE && now - peer.changedMillis > REMEMBER_GONE_MILLIS);
     }
 
-    /** Tells nodes that take part in a network what is new in it. */
+    /** Sends a network's pending broadcasts to some of its members. */
     private void gossip(NetworkState network) {
         if (network.news.size() == 0 || !network.attached) {
             return;
         }
         List<NetworkDbPeer> others = peersIn(network.id);
         if (others.isEmpty()) {
-            // Who comes later is told all.
+            // Nodes that join later get a bulk sync.
             network.news.clear();
             return;
         }
@@ -787,7 +791,7 @@ final class NetworkDb implements Memberlist.Delegate {
         peer.changedMillis = timers.now();
     }
 
-    /** Asks others of new networks for their entries, and tells them the own ones. */
+    /** Exchanges all entries of newly joined networks with a few peers. */
     private void initialSync() {
         List<NetworkDbPeer> order = pick(where(peer -> peer.presence == Presence.ACTIVE), Integer.MAX_VALUE);
         Map<NetworkDbPeer, List<String>> questions = new LinkedHashMap<>();
@@ -811,9 +815,9 @@ final class NetworkDb implements Memberlist.Delegate {
     }
 
     /**
-     * Engines drop what they hear too early, and would miss it until the next regular exchange. This asks for no
-     * response: an Engine that responds forgets its own pending request, and its join of a network then blocks for 30
-     * s.
+     * Repeats the bulk sync: Docker Engines drop entries that arrive too early, and would lack them until the next
+     * periodic sync. It requests no response: an Engine that responds forgets its own pending request, and its join of
+     * a network then blocks for 30 s.
      */
     private void resendToDockerEngines() {
         for (NetworkDbPeer peer :
@@ -822,7 +826,7 @@ final class NetworkDb implements Memberlist.Delegate {
         }
     }
 
-    /** Returns the networks in which both this node and another take part. */
+    /** Returns the networks that both this node and the peer have joined. */
     private List<String> sharedNetworks(NetworkDbPeer peer) {
         return networks.values().stream()
                 .filter(network -> network.attached && peer.isInNetwork(network.id))
@@ -843,9 +847,9 @@ final class NetworkDb implements Memberlist.Delegate {
     }
 
     /**
-     * Forgets the entries of an owner, or all.
+     * Removes the entries of an owner, or all entries if it is null.
      *
-     * @param end hears of each
+     * @param end called for each live remote entry
      */
     private void removeEntries(NetworkState network, @Nullable String owner, Consumer<Entry> end) {
         network.entries.removeIf(held -> owner == null || held.owner().equals(owner), (key, held) -> {
@@ -860,7 +864,7 @@ final class NetworkDb implements Memberlist.Delegate {
         membership.scheduleGossip();
     }
 
-    /** Tells all nodes whether this one takes part in a network. */
+    /** Broadcasts that this node has joined or left a network. */
     private void announce(String networkId) {
         networkBroadcasts.add(List.of(self, networkId), membershipEvent(networkId), 0);
         membership.scheduleGossip();
@@ -870,7 +874,7 @@ final class NetworkDb implements Memberlist.Delegate {
         return NetworkDbMessages.of(self, networkId, Objects.requireNonNull(attachments.get(networkId)));
     }
 
-    /** Tells what an own entry has become. */
+    /** Broadcasts the new state of one of this node's entries. */
     private void news(NetworkState network, EntryKey place, TableEntry held) {
         news(network, place, NetworkDbMessages.of(network.id, place, held, timers.now()));
     }

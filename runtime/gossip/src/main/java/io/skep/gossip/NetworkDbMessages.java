@@ -27,7 +27,7 @@ final class NetworkDbMessages {
         return message(MessageType.NODE_EVENT, event.toByteString());
     }
 
-    /** That a node joined a network, or left it. */
+    /** Encodes a network join or leave event. */
     static ByteString of(String node, String networkId, NetworkDbPeer.Attachment attachment) {
         NetworkEvent event = NetworkEvent.newBuilder()
                 .setType(attachment.leaving() ? NetworkEvent.Type.LEAVE : NetworkEvent.Type.JOIN)
@@ -47,7 +47,7 @@ final class NetworkDbMessages {
                 .build();
     }
 
-    /** An entry as it is, or that it is deleted. */
+    /** Encodes an entry as a create event, or a tombstone as a delete event. */
     static ByteString of(String networkId, TableEntry.EntryKey place, TableEntry held, long nowMillis) {
         return of(
                 held.isTombstone() ? TableEvent.Type.DELETE : TableEvent.Type.CREATE,

@@ -21,13 +21,13 @@ final class NetworkDbPeer {
     MemberlistNode node;
     Presence presence = Presence.ACTIVE;
 
-    /** When it last said that it is there or goes, by its logical clock. */
+    /** The Lamport time of the peer's last join or leave event. */
     long time;
 
     long changedMillis;
     final Map<String, Attachment> networks = new TreeMap<>();
 
-    /** Something of it was heard that could not be taken, as it was not known to take part. */
+    /** Whether this node may have missed updates from the peer, as when they arrived before its join event. */
     boolean missed;
 
     NetworkDbPeer(MemberlistNode node) {

@@ -23,7 +23,7 @@ final class NetworkTable {
         return entries.size();
     }
 
-    /** Returns a number that is the same on all nodes that hold the same entries, in any order; deleted ones aside. */
+    /** Returns an order-independent checksum of the entries, excluding tombstones. */
     long checksum() {
         return checksum;
     }
@@ -76,7 +76,7 @@ final class NetworkTable {
         }
     }
 
-    /** Spreads each bit over the whole number, so that differences do not make up for each other in a sum. */
+    /** Mixes the bits, so that differences do not cancel out in a sum. */
     private static long mix(long number) {
         long product = number * 0x9e3779b97f4a7c15L;
         return product ^ (product >>> Integer.SIZE);

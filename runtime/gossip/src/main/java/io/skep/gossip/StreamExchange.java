@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class StreamExchange {
     private static final int FIRST_BYTES = 4096;
 
-    /** What is written at once: the JDK keeps as much memory beside the heap for good. */
+    /** The most bytes per write, because the JDK permanently caches an off-heap buffer of that size. */
     private static final int SLICE_BYTES = 64 << 10;
 
     /** Receives a complete message, including its header, and returns the response or null. */
@@ -32,7 +32,7 @@ final class StreamExchange {
     private int received;
     private boolean done;
 
-    /** @param receiver not given when nothing is expected to come */
+    /** @param receiver null if no inbound message is expected */
     StreamExchange(
             Selector selector,
             SocketChannel channel,
@@ -50,12 +50,12 @@ final class StreamExchange {
         this.key = channel.register(selector, interest, this);
     }
 
-    /** Bytes that it holds of what comes. */
+    /** Returns the size of the receive buffer. */
     int bufferedBytes() {
         return in.length;
     }
 
-    /** Goes on as far as the connection allows. Returns whether it is over. */
+    /** Performs all I/O that is possible without blocking, and returns whether the exchange is complete. */
     boolean processIo() throws IOException {
         if (key.isConnectable()) {
             channel.finishConnect();
@@ -75,7 +75,7 @@ final class StreamExchange {
         try {
             channel.close();
         } catch (IOException ignored) {
-            // It is of no use any more.
+            // The connection is no longer needed.
         }
     }
 

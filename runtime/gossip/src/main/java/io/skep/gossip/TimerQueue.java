@@ -24,7 +24,7 @@ final class TimerQueue {
         due.add(new ScheduledTask(now + delayMillis, sequence++, task));
     }
 
-    /** Runs what has become due. What that adds runs in the next step at the earliest. */
+    /** Runs the due tasks. Tasks that they schedule run in a later call. */
     void advance(long nowMillis) {
         now = Math.max(now, nowMillis);
         long before = sequence;
@@ -37,7 +37,6 @@ final class TimerQueue {
         }
     }
 
-    /** Returns when something is due next. */
     long nextDeadline() {
         ScheduledTask first = due.peek();
         return first == null ? Long.MAX_VALUE : first.atMillis;

@@ -37,12 +37,12 @@ final class GossipBenchmark {
         long before = usedBytes();
         for (int i = 0; i < count; i++) {
             start(nodes, i, heard);
-            // Hundreds that join at once are more than one machine can do for them.
+            // Join in batches: hundreds of concurrent joins would overload one machine.
             while ((i % JOINING_AT_ONCE == 0 || i == count - 1) && heard.get() < (i + 1) * i * ENTRIES_EACH) {
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         }
-        // News is passed on for a while after all have heard it.
+        // Retransmissions continue for a while after all nodes have converged.
         Thread.sleep(TimeUnit.SECONDS.toMillis(seconds / 2));
         long memory = usedBytes() - before;
         long begun = usedNanos();
@@ -70,14 +70,12 @@ final class GossipBenchmark {
         node.setSeeds(List.of(InetAddress.getByAddress(new byte[] {127, 78, 0, 1})));
         node.join(NETWORK);
         for (int i = 0; i < ENTRIES_EACH; i++) {
-            // As long as what is said of a task.
+            // The size of a task's entry.
             node.put(NETWORK, Gossip.PEERS, number + "-" + i, ByteString.copyFrom(new byte[60]));
         }
     }
 
-    /**
-     * Returns the processor time of the nodes' threads: the compiler of the JVM would count for more with few nodes.
-     */
+    /** Returns the CPU time of the gossip threads only, because the JIT compiler would dominate with few nodes. */
     private static long usedNanos() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long sum = 0;

@@ -40,7 +40,7 @@ class GossipKeyringTest {
                 .isEqualTo(ByteBuffer.wrap(message));
         assertThat(older.decryptDatagram(ByteBuffer.wrap(newer.encryptDatagram(message))))
                 .isEqualTo(ByteBuffer.wrap(message));
-        // The middle key seals: whoever has only that one understands.
+        // The middle key encrypts, so it alone is enough to decrypt.
         assertThat(new GossipKeyring(List.of(key(2, 0)), new Random(3))
                         .decryptDatagram(ByteBuffer.wrap(older.encryptDatagram(message))))
                 .isEqualTo(ByteBuffer.wrap(message));

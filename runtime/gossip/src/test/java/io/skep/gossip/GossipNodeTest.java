@@ -89,7 +89,7 @@ class GossipNodeTest {
             assertThat(heardByTwo.members.values()).allMatch(Member::isSkep);
             heardByTwo.awaitEntries(Map.of("early", "a of one"));
 
-            // At once: an exchange of everything comes only each half minute, which is longer than is waited here.
+            // These changes must arrive by broadcast: the test waits less than the 30 s between bulk syncs.
             two.put(NETWORK, Gossip.PEERS, "late", ByteString.copyFromUtf8("b"));
             heardByOne.awaitEntries(Map.of("late", "b of two"));
             two.put(NETWORK, Gossip.PEERS, "late", ByteString.copyFromUtf8("c"));
@@ -99,7 +99,7 @@ class GossipNodeTest {
 
             one.setKeys(keys(2, 3, 4));
             two.setKeys(keys(3, 4, 5));
-            // Longer than what a network takes in one piece.
+            // Larger than a network's MTU.
             String text = "x".repeat(20_000);
             one.put(NETWORK, Gossip.PEERS, "long", ByteString.copyFromUtf8(text));
             heardByTwo.awaitEntries(Map.of("long", text + " of one"));
@@ -124,7 +124,7 @@ class GossipNodeTest {
         }
     }
 
-    /** Managers tell the nodes one after the other, and each has something to say meanwhile. */
+    /** The nodes get the new keys one after another, and each publishes entries in the meantime. */
     @Test
     void keyRotationLosesNoNode() throws Exception {
         int port = freePort();
@@ -162,7 +162,7 @@ class GossipNodeTest {
         }
     }
 
-    /** Its entries stay with the others, but for those that it does not put again. */
+    /** Peers keep the entries that the restarted node puts again. */
     @Test
     void restartedNodeIsNotDeclaredDead() throws Exception {
         int port = freePort();

@@ -141,7 +141,7 @@ final class GossipScaleBenchmark {
         }
 
         void put(String key) {
-            // As long as a task's entry.
+            // The size of a task's entry.
             act(() -> core.put(NETWORK, Gossip.PEERS, key, ByteString.copyFrom(new byte[60])));
         }
 

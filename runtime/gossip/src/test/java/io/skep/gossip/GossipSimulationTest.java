@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GossipSimulationTest {
     private static final List<String> NETWORKS = List.of("net-a", "net-b", "net-c");
 
-    /** Who is dead is found out by then, also by nodes that could not be sure of themselves. */
+    /** Long enough to detect all failed nodes, even with timeouts extended by a poor local health score. */
     private static final int SETTLE_MILLIS_MAX = 120_000;
 
     private record Event(long atMillis, long number, Runnable action) {}
@@ -78,7 +78,7 @@ class GossipSimulationTest {
             return host;
         }
 
-        /** Some who are there, as managers name them. */
+        /** Returns a few live nodes to use as seeds, in place of the managers. */
         private List<InetSocketAddress> seeds() {
             return hosts.keySet().stream().limit(3).toList();
         }
@@ -109,7 +109,7 @@ class GossipSimulationTest {
             return living.get(random.nextInt(living.size()));
         }
 
-        /** The entries of a network that its nodes put. */
+        /** Returns the expected entries of a network: those that its members have put. */
         private Map<String, String> truth(String network) {
             Map<String, String> truth = new TreeMap<>();
             for (SimulatedNode host : hosts.values()) {
@@ -124,7 +124,7 @@ class GossipSimulationTest {
             return truth;
         }
 
-        /** Returns what a node knows wrongly; nothing when all is well. */
+        /** Describes a node's divergence from the expected state; empty if all have converged. */
         private String wrong() {
             Set<String> names = new TreeSet<>();
             hosts.values().forEach(host -> names.add(host.name));
@@ -144,7 +144,7 @@ class GossipSimulationTest {
             return "";
         }
 
-        /** Lets time pass until all is well. */
+        /** Stops the faults, and runs until all nodes have converged. */
         private void settle() {
             cut = false;
             loss = 0;
@@ -157,7 +157,6 @@ class GossipSimulationTest {
         }
     }
 
-    /** One node. */
     private static final class SimulatedNode implements Listener, GossipTransport {
         private final SimulatedCluster world;
         private final InetSocketAddress address;
@@ -327,7 +326,7 @@ class GossipSimulationTest {
                 }
             }
             case 4, 5 -> {
-                // A new node, maybe with the address of one that is gone; or one that starts again as who it was.
+                // Start a new node, possibly at a departed node's address, or restart one under its old name.
                 int address = world.random.nextInt(count);
                 SimulatedNode before = world.hosts.get(SimulatedCluster.address(address));
                 String name = before != null && world.random.nextBoolean() ? before.name : null;
@@ -344,7 +343,7 @@ class GossipSimulationTest {
         }
     }
 
-    /** Half a second is what a container's peers may miss it. */
+    /** A container may be unknown to its peers for at most half a second. */
     @Test
     void propagatesChangesWithinHalfASecond() {
         SimulatedCluster world = new SimulatedCluster(7);
@@ -360,7 +359,7 @@ class GossipSimulationTest {
         }
     }
 
-    /** Among 500 nodes, as bin/network-soak has them, a few miss a piece of news and find that out by checksums. */
+    /** With 500 nodes, as in bin/network-soak, a few miss a broadcast and detect that by checksums. */
     @Test
     void aHundredChangesReachAllNodesInSpiteOfLoss() {
         SimulatedCluster world = new SimulatedCluster(11);
@@ -419,7 +418,7 @@ class GossipSimulationTest {
         assertThat(world.wrong()).isEmpty();
     }
 
-    /** The only manager has no seeds, and others do not look for one who is there. */
+    /** A sole manager has no seeds, and its peers do not rejoin a seed that they consider alive. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void restartedNodeWithoutSeedsFindsPeersWithinSeconds(long seed) {
@@ -442,7 +441,7 @@ class GossipSimulationTest {
         assertThat(world.wrong()).isEmpty();
     }
 
-    /** A short cut loses news though nobody is missed; after a longer one some have given others up, or all have. */
+    /** A short partition only loses broadcasts. A longer one also gets some or all nodes declared dead. */
     @ParameterizedTest
     @ValueSource(ints = {2, 4, 6, 9, 15, 25, 60, 600})
     void convergesWithinSecondsAfterPartitionHeals(int cutSeconds) {

@@ -25,7 +25,7 @@ class LzwTest {
                 .isEqualTo("hello hello hello hello");
     }
 
-    /** The text is so long that the table is full and starts anew many times. */
+    /** The input is long enough to fill and reset the code table many times. */
     @Example
     void resetsFullCodeTable() {
         byte[] text = new byte[100_000];
@@ -69,7 +69,7 @@ class LzwTest {
         return Lzw.decompress(ByteBuffer.wrap(HexFormat.of().parseHex(hex)), bytesMax);
     }
 
-    /** Packs as engines do. */
+    /** Compresses like Docker Engine. */
     static byte[] compress(byte[] text) {
         Codes out = new Codes();
         Map<Integer, Integer> known = new HashMap<>();
@@ -115,7 +115,7 @@ class LzwTest {
             }
         }
 
-        /** Takes the next code; false if there is none, and all starts anew. */
+        /** Allocates the next code. If the table is full, resets it and returns false. */
         boolean define() {
             highest++;
             if (highest == 1 << width) {

@@ -98,7 +98,7 @@ class MemberlistCodecTest {
                 .map(message -> ByteString.copyFrom(MemberlistCodec.encodeDatagram(message)))
                 .toList());
         assertThat(MemberlistCodec.readDatagram(ByteBuffer.wrap(compound))).isEqualTo(messages);
-        // What was cut off is lost, and nothing else.
+        // Only the truncated message is lost.
         assertThat(MemberlistCodec.readDatagram(ByteBuffer.wrap(compound, 0, compound.length - 1)))
                 .isEqualTo(messages.subList(0, messages.size() - 1));
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class AtomicFiles {
     private AtomicFiles() {}
 
-    /** Replaces the content of a file in one step that has reached the disk on return. */
+    /** Replaces a file's content atomically, and syncs it to disk. */
     public static void write(Path file, byte[] content) throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         try (FileChannel channel = FileChannel.open(

@@ -24,7 +24,7 @@ public final class FileNames {
 
     private FileNames() {}
 
-    /** Returns a name as a text. */
+    /** Decodes a file name without loss. */
     public static String decode(byte[] name) {
         if (isAscii(name)) {
             return new String(name, StandardCharsets.US_ASCII);
@@ -93,7 +93,7 @@ public final class FileNames {
         return each >= 0xdc80 && each <= 0xdcff && (at == 0 || !Character.isHighSurrogate(text.charAt(at - 1)));
     }
 
-    /** Returns a path as a text. */
+    /** Converts a path to a string without loss. */
     public static String decode(Path path) {
         String text = path.toString();
         if (isAscii(text) && text.indexOf('?') < 0) {
@@ -114,7 +114,7 @@ public final class FileNames {
         return decode(Arrays.copyOf(bytes, length));
     }
 
-    /** Returns the path that a text stands for. */
+    /** Converts a string from {@link #decode(Path)} back to a path. */
     public static Path path(String text) {
         if (isAscii(text)) {
             return Path.of(text);

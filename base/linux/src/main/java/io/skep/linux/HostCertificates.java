@@ -59,7 +59,7 @@ public final class HostCertificates {
         return current().sockets();
     }
 
-    /** Returns trust in the host's CAs and in some more. */
+    /** Returns a factory that trusts the host's CAs and these additional ones. */
     public TrustManagerFactory trust(List<X509Certificate> more) throws IOException {
         try {
             return trustOnly(

@@ -15,8 +15,8 @@ final class HostLibrary {
         return load("libcrypto.so.3", symbols).or(() -> load("libcrypto.so.1.1", symbols));
     }
 
-    /** Returns what a function makes of a library, or nothing if the library or one of its symbols is missing. */
-    @SuppressWarnings("restricted") // the launcher allows it
+    /** Loads a library and resolves its symbols; empty if the library or a symbol is missing. */
+    @SuppressWarnings("restricted") // the launcher enables native access
     static <T> Optional<T> load(String name, Function<SymbolLookup, T> symbols) {
         try {
             return Optional.of(symbols.apply(SymbolLookup.libraryLookup(name, Arena.global())));

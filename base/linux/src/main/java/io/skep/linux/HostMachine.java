@@ -10,7 +10,7 @@ import java.time.Duration;
 
 /** Reports the host's name, architecture and memory, and this process's descriptor and thread counts. */
 public final class HostMachine {
-    /** Counted from the end of the command's name. */
+    /** The index of starttime in /proc/self/stat, counted from the end of the command name. */
     private static final int START_TIME_FIELD = 20;
 
     private HostMachine() {}
@@ -61,7 +61,7 @@ public final class HostMachine {
         return Duration.ofMillis(10 * Long.parseLong(hundredths));
     }
 
-    /** Returns the time since this process started, whatever the system clock did since; zero if it is unknown. */
+    /** Returns the time since this process started, unaffected by clock changes; zero if unknown. */
     public static Duration processAge() {
         try {
             String status = Files.readString(Path.of("/proc/self/stat"));
@@ -74,7 +74,7 @@ public final class HostMachine {
         }
     }
 
-    /** The memory of this machine, whatever of it this process may use. */
+    /** Returns the host's total memory, regardless of this process's limit. */
     public static long memoryBytes() {
         try (var lines = Files.lines(Path.of("/proc/meminfo"))) {
             return lines.filter(line -> line.startsWith("MemTotal:"))
@@ -82,7 +82,7 @@ public final class HostMachine {
                     .findFirst()
                     .orElse(0);
         } catch (IOException e) {
-            // There is no /proc here. On Linux this would be a tenth of a start.
+            // Only for systems without /proc: on Linux, this call would take a tenth of the startup time.
             return ManagementFactory.getPlatformMXBean(com.sun.management.OperatingSystemMXBean.class)
                     .getTotalMemorySize();
         }

@@ -10,7 +10,7 @@ public final class LinuxClock {
     private static final int TIMEX_BYTES = 208;
     private static final int TIMEX_SECONDS = 72;
 
-    /** What adjtimex says when nobody sets the clock by others (TIME_ERROR). */
+    /** TIME_ERROR, which adjtimex returns when the clock is not synchronized. */
     private static final int NOT_SYNCHRONISED = 5;
 
     private static final MemorySegment ADJTIMEX = NativeCall.function("adjtimex");
@@ -25,7 +25,7 @@ public final class LinuxClock {
     /** Returns the kernel's time, in whole seconds, if a program such as an NTP client keeps it synchronised. */
     public static Optional<Instant> synchronizedTime() throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            // All zeros ask and change nothing.
+            // A zeroed struct timex makes the call read-only.
             MemorySegment answer = call.allocate(TIMEX_BYTES);
             int state = call.check(call.call(ADJTIMEX, answer.address()), "read the clock state");
             return state == NOT_SYNCHRONISED

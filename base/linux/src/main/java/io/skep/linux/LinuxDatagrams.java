@@ -21,15 +21,15 @@ public final class LinuxDatagrams {
 
     private static final int ADDRESS_BYTES = 128;
 
-    /** The length of in_pktinfo: a link, the address that was asked, and the one that the packet names. */
+    /** The size of in_pktinfo: interface index, local address and the header's destination address. */
     private static final int IPV4_BYTES = 12;
 
-    /** The length of in6_pktinfo: the address that was asked, and a link. */
+    /** The size of in6_pktinfo: destination address and interface index. */
     private static final int IPV6_BYTES = 20;
 
     private static final int IPV6_LINK = 16;
 
-    // The parts of msghdr, iovec and cmsghdr.
+    // Sizes and field offsets of msghdr, iovec and cmsghdr.
     private static final int HEADER_BYTES = 56;
     private static final int NAME_LENGTH = 8;
     private static final int VECTOR = 16;
@@ -91,7 +91,8 @@ public final class LinuxDatagrams {
         }
         long end = control.get(ValueLayout.JAVA_LONG, 0);
         MemorySegment local = control.asSlice(CONTROL_HEADER_BYTES, end - CONTROL_HEADER_BYTES);
-        // The way back is the kernel's choice: it need not be the link that the question came by.
+        // Clear the interface index, so that the kernel routes the reply: it may need another interface than the
+        // request.
         local.set(ValueLayout.JAVA_INT, local.byteSize() == IPV4_BYTES ? 0 : IPV6_LINK, 0);
         return ByteBuffer.wrap(local.toArray(ValueLayout.JAVA_BYTE));
     }

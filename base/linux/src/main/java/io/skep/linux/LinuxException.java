@@ -9,7 +9,7 @@ public final class LinuxException extends IOException {
     public static final int ESRCH = 3;
     static final int EINTR = 4;
 
-    /** Nobody reads the pipe that is opened for writing. */
+    /** A FIFO that is opened for writing has no reader. */
     public static final int ENXIO = 6;
 
     static final int EAGAIN = 11;
@@ -17,7 +17,7 @@ public final class LinuxException extends IOException {
     public static final int EBUSY = 16;
     public static final int EEXIST = 17;
 
-    /** A name leads out of the folder that it was to be looked up under. */
+    /** Path resolution would escape the directory that it is confined to. */
     public static final int EXDEV = 18;
 
     public static final int ENODEV = 19;
@@ -44,7 +44,6 @@ public final class LinuxException extends IOException {
         this.number = number;
     }
 
-    /** Returns the number of the error, as errno.h has it. */
     public int errno() {
         return number;
     }

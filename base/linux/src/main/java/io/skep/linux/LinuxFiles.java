@@ -8,7 +8,7 @@ import java.util.Map;
 
 /** System calls for files and mounts. All descriptors are opened with {@code O_CLOEXEC}. */
 public final class LinuxFiles {
-    /** The extended attribute that gives a program rights; the only one that images keep. */
+    /** The extended attribute for file capabilities; the only one that images preserve. */
     public static final String CAPABILITY = "security.capability";
 
     public static final int O_RDONLY = 0;
@@ -28,7 +28,7 @@ public final class LinuxFiles {
     public static final long MS_PRIVATE = 1 << 18;
     public static final int MNT_DETACH = 2;
 
-    /** Absolute names and links, and those that lead up, stay under the folder that the search begins in. */
+    /** Resolves absolute paths, symlinks and ".." as if the starting directory were the root. */
     private static final long RESOLVE_IN_ROOT = 0x10;
 
     private static final long OPENAT2 = 437;
@@ -118,10 +118,10 @@ public final class LinuxFiles {
     }
 
     /**
-     * Mounts something.
+     * Calls mount(2).
      *
-     * @param type of the file system, or empty
-     * @param data options of the file system, or empty
+     * @param type the file system type, or empty
+     * @param data the file system options, or empty
      */
     public static void mount(String source, Path target, String type, long flags, String data) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
@@ -166,12 +166,12 @@ public final class LinuxFiles {
         }
     }
 
-    /** Returns the two numbers of a device as one. */
+    /** Combines major and minor device numbers, like makedev(3). */
     static long device(long major, long minor) {
         return (minor & 0xff) | ((major & 0xfff) << 8) | ((minor & ~0xffL) << 12) | ((major & ~0xfffL) << 32);
     }
 
-    /** Returns an extended attribute of a file, or nothing when it has none; links are not followed. */
+    /** Returns an extended attribute, or an empty array if it is not set. Does not follow symlinks. */
     public static byte[] extendedAttribute(Path path, String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             return attribute(call, LGETXATTR, call.pointer(path), name);
@@ -185,7 +185,7 @@ public final class LinuxFiles {
         }
     }
 
-    /** Returns an extended attribute of an open file, or nothing when it has none. */
+    /** Returns an extended attribute of an open file, or an empty array if it is not set. */
     public static byte[] extendedAttribute(int descriptor, String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             return attribute(call, FGETXATTR, descriptor, name);
@@ -195,7 +195,7 @@ public final class LinuxFiles {
     private static byte[] attribute(NativeCall call, MemorySegment function, long file, String name)
             throws LinuxException {
         long named = call.pointer(name);
-        // Most files have none: room for one is made when it is there.
+        // Most files lack the attribute, so check for it before allocating a buffer.
         int length = call.call(function, file, named, 0, 0);
         if (length >= 0) {
             MemorySegment value = call.allocate(XATTR_BYTES_MAX);
@@ -218,7 +218,7 @@ public final class LinuxFiles {
         }
     }
 
-    /** Sets when a file was changed; links are not followed, and nothing is opened. */
+    /** Sets the modification time, without following symlinks or opening the file. */
     public static void setModified(Path path, Instant time) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             int result = call.call(UTIMENSAT, AT_FDCWD, call.pointer(path), times(call, time), AT_SYMLINK_NOFOLLOW);
@@ -235,7 +235,7 @@ public final class LinuxFiles {
         return times.address();
     }
 
-    /** Sets whom a file belongs to; links are not followed. */
+    /** Sets the owner and group, without following symlinks. */
     public static void setOwner(Path path, long uid, long gid) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             call.check(call.call(LCHOWN, call.pointer(path), uid, gid), "chown " + path);
@@ -252,7 +252,7 @@ public final class LinuxFiles {
             int descriptor, long uid, long gid, int mode, Map<String, byte[]> attributes, Instant modified)
             throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            // The owner first: a change takes the set-user-id bit and capabilities away.
+            // Set the owner first, because chown clears the setuid bit and file capabilities.
             call.check(call.call(FCHOWN, descriptor, uid, gid), "fchown");
             call.check(call.call(FCHMOD, descriptor, mode), "fchmod");
             for (Map.Entry<String, byte[]> each : attributes.entrySet()) {

@@ -85,7 +85,7 @@ public final class LinuxPipes {
         }
     }
 
-    /** Returns a descriptor that is ready to be read when something was written to it. */
+    /** Creates a non-blocking eventfd. */
     public static int eventDescriptor() throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             return call.check(call.call(EVENTFD, 0, EFD_CLOEXEC | EFD_NONBLOCK), "eventfd");
@@ -98,12 +98,12 @@ public final class LinuxPipes {
         }
     }
 
-    /** Begins to watch a descriptor; {@code data} comes back from {@link #epollWait}. */
+    /** Registers a descriptor. {@link #epollWait} returns {@code data} when it is ready. */
     public static void epollAdd(int epoll, int descriptor, int events, long data) throws LinuxException {
         epollControl(epoll, EPOLL_CTL_ADD, descriptor, events, data);
     }
 
-    /** Watches a descriptor once more. */
+    /** Rearms a registered descriptor. */
     public static void epollModify(int epoll, int descriptor, int events, long data) throws LinuxException {
         epollControl(epoll, EPOLL_CTL_MOD, descriptor, events, data);
     }

@@ -85,13 +85,13 @@ public final class LinuxSockets {
                 setOption(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, 1, "set IPV6_V6ONLY");
             }
             if (type == SOCK_STREAM) {
-                // Connections of an earlier holder of the port that are not quite over do no harm.
+                // Allows binding while the connections of the port's previous owner are still closing.
                 setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 1, "set SO_REUSEADDR");
             }
             byte[] name = socketName(address);
             call.check(call.call(BIND, descriptor, call.pointer(name), name.length), "bind " + address);
             if (type == SOCK_STREAM) {
-                // From others that would use the address again it is kept until it listens.
+                // Otherwise another socket with SO_REUSEADDR could bind the address until this one listens.
                 setOption(descriptor, SOL_SOCKET, SO_REUSEADDR, 0, "clear SO_REUSEADDR");
             }
             done = true;
@@ -179,9 +179,9 @@ public final class LinuxSockets {
     }
 
     /**
-     * Returns the address that a socket is bound to, or nothing when it is a unix socket.
+     * Returns the address that a socket is bound to; empty for a unix socket.
      *
-     * @throws IOException when the descriptor is no socket of these kinds
+     * @throws IOException if the descriptor is neither an IP nor a unix socket
      */
     public static Optional<InetAddress> address(int descriptor) throws IOException {
         try (NativeCall call = new NativeCall()) {
@@ -209,7 +209,7 @@ public final class LinuxSockets {
         setOption(descriptor, SOL_RAW, ICMP_FILTER, ~(1 << icmpType), "set ICMP_FILTER");
     }
 
-    /** Sends a datagram at once or not at all. */
+    /** Sends a datagram; fails instead of blocking. */
     public static void sendTo(int descriptor, InetAddress to, byte[] message) throws LinuxException {
         byte[] name = socketName(new InetSocketAddress(to, 0));
         try (NativeCall call = new NativeCall()) {
@@ -290,7 +290,7 @@ public final class LinuxSockets {
     /**
      * Sends one datagram to a unix socket.
      *
-     * @param name a path, or a name in the abstract namespace behind an @
+     * @param name a path, or "@" followed by a name in the abstract namespace
      */
     public static void sendDatagram(String name, String text) throws IOException {
         byte[] path = name.getBytes(StandardCharsets.UTF_8);

@@ -31,7 +31,9 @@ public final class MappedFiles {
         }
     }
 
-    /** Only files that stay mapped for good: the addresses of another may be reused by the time of the call. */
+    /**
+     * Matches only files that are never unmapped: another mapping's addresses could be reused before the madvise call.
+     */
     private static boolean isReadOnlyProgram(String mapping) {
         return mapping.startsWith(" r-", mapping.indexOf(' '))
                 && (mapping.endsWith(".aot") || mapping.endsWith("/libjvm.so") || mapping.endsWith("/lib/modules"));

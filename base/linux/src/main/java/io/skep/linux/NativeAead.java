@@ -85,7 +85,7 @@ final class NativeAead {
         private final NativeCall call = new NativeCall();
         private final long address = call.callLong(newContext);
 
-        /** Receives the number of bytes written, which these ciphers always make that of the bytes read. */
+        /** Receives the output length, which for these ciphers always equals the input length. */
         private final long written = call.allocate(Integer.BYTES).address();
 
         void start(boolean encrypt, byte[] key, byte[] nonce, byte[] associated) {

@@ -21,11 +21,11 @@ import java.util.Arrays;
  * because 64-bit Linux passes integers and pointers alike in registers, and a function reads only those it has
  * parameters for. Floating-point and struct arguments are not supported.
  */
-@SuppressWarnings("restricted") // java.lang.foreign is what there is for system calls; the launcher allows it
+@SuppressWarnings("restricted") // system calls need java.lang.foreign; the launcher enables native access
 final class NativeCall implements AutoCloseable {
     private static final int ARGUMENTS_MAX = 6;
 
-    /** Room for the arguments of most calls, so that they need one piece of memory. */
+    /** Large enough for the arguments of most calls, so that they need only one allocation. */
     private static final int SCRATCH_BYTES = 512;
 
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
@@ -40,12 +40,12 @@ final class NativeCall implements AutoCloseable {
     private final MemorySegment error = scratch.asSlice(0, ERROR_LAYOUT.byteSize());
     private long used = aligned(ERROR_LAYOUT.byteSize());
 
-    /** Finds a function by its name. */
+    /** Looks up a C library function. */
     static MemorySegment function(String name) {
         return LINKER.defaultLookup().findOrThrow(name);
     }
 
-    /** Returns memory that is all zeros. */
+    /** Allocates zeroed memory. */
     MemorySegment allocate(long bytes) {
         if (bytes > SCRATCH_BYTES - used) {
             return arena.allocate(bytes, 8);
@@ -59,7 +59,7 @@ final class NativeCall implements AutoCloseable {
         return (bytes + 7) & ~7L;
     }
 
-    /** Returns a pointer to a text that ends with a zero. */
+    /** Returns a pointer to a null-terminated copy of the string. */
     long pointer(String text) {
         byte[] bytes = FileNames.encode(text);
         return pointer(Arrays.copyOf(bytes, bytes.length + 1));
@@ -76,7 +76,7 @@ final class NativeCall implements AutoCloseable {
         return memory.address();
     }
 
-    /** Calls a function; a negative result means, with nearly all of them, that {@link #error} says what went wrong. */
+    /** Calls a function. For most functions, a negative result means failure, with the cause in {@link #error}. */
     int call(MemorySegment function, long... arguments) {
         return (int) callLong(function, arguments);
     }
@@ -107,7 +107,7 @@ final class NativeCall implements AutoCloseable {
         return index < arguments.length ? arguments[index] : 0;
     }
 
-    /** Returns the result of a call, or throws what went wrong when it is negative. */
+    /** Returns the result of a call, or throws with its errno if the result is negative. */
     int check(int result, String operation) throws LinuxException {
         if (result < 0) {
             throw failure(operation);
@@ -119,7 +119,7 @@ final class NativeCall implements AutoCloseable {
         return new LinuxException(operation, error());
     }
 
-    /** Returns the number of the error of the last call that failed, as errno.h has it. */
+    /** Returns the errno of the last failed call. */
     int error() {
         return (int) ERROR.get(error, 0L);
     }

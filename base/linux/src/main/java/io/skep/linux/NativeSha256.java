@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * compiler, which the daemon disables; without them the JDK is about ten times slower.
  */
 public final class NativeSha256 extends MessageDigest {
-    /** More than SHA256_CTX has, which holds no pointers and so may be copied. */
+    /** Larger than SHA256_CTX, which contains no pointers and so can be copied. */
     private static final int STATE_BYTES = 128;
 
     private static final int DIGEST_BYTES = 32;
@@ -30,7 +30,7 @@ public final class NativeSha256 extends MessageDigest {
         this.functions = functions;
     }
 
-    /** Returns a digest, which is best given large pieces; none where the library is not installed. */
+    /** Returns a digest, or empty if libcrypto is not installed. It performs best with large updates. */
     public static Optional<MessageDigest> find() {
         return LIBRARY.map(NativeSha256::new);
     }

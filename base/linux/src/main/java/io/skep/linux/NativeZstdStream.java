@@ -181,7 +181,7 @@ public final class NativeZstdStream extends InputStream {
             return count;
         }
 
-        @SuppressWarnings("restricted") // the launcher allows it
+        @SuppressWarnings("restricted") // the launcher enables native access
         private IOException failure(NativeCall call, long result) {
             if (call.call(functions.errorCode(), result) == ERROR_WINDOW_TOO_LARGE) {
                 return new IOException(

@@ -12,7 +12,7 @@ import java.util.Map;
  * file.
  */
 public final class NewFileWriter implements AutoCloseable {
-    /** So much is copied before it is looked whether that is still wanted. */
+    /** The number of bytes to copy between checks for interruption. */
     private static final int CHUNK_BYTES = 8 << 20;
 
     private static final MemorySegment SENDFILE = NativeCall.function("sendfile");

@@ -220,7 +220,7 @@ public final class OpenDirectory implements Closeable {
         }
     }
 
-    /** Sets the permission bits. Follows a symlink, so the caller must know that the entry is none. */
+    /** Sets the permission bits. Follows symlinks, so the caller must ensure that the entry is not one. */
     public void setMode(String name, int mode) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             call.check(call.call(FCHMODAT, descriptor, call.pointer(name), mode, 0), "chmod");

@@ -30,7 +30,7 @@ public final class OpenFile implements Closeable {
         this.status = status;
     }
 
-    /** Returns the status from when the file was opened or, for a new file, first asked. */
+    /** Returns the cached status, read when the file was opened or, for a new file, at the first call. */
     public FileStatus status() throws LinuxException {
         if (status == null) {
             status = FileStatus.of(descriptor);

@@ -109,7 +109,7 @@ final class RecordCipher extends CipherSpi {
         MemorySegment to = MemorySegment.ofBuffer(out);
         if (whole.encrypts()) {
             cipher.encrypt(key, nonce, associated.toByteArray(), from, to);
-            // From now on it refuses to encrypt with this nonce again.
+            // Finish the JDK's cipher too, so that it refuses to reuse this nonce.
             var _ = jdk.doFinal();
         } else {
             boolean authentic = cipher.decrypt(key, nonce, associated.toByteArray(), from, to);

@@ -17,7 +17,7 @@ class FileStatusTest {
     @TempDir
     private Path directory;
 
-    /** Compares with what Java reads. */
+    /** Compares a status with the attributes that the JDK reads. */
     private static void assertSame(FileStatus status, Path path) throws Exception {
         Map<String, Object> all = Files.readAttributes(
                 path, "unix:mode,uid,gid,size,lastModifiedTime,ino,dev,nlink,rdev", LinkOption.NOFOLLOW_LINKS);

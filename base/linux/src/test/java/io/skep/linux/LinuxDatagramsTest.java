@@ -27,7 +27,7 @@ class LinuxDatagramsTest {
         int descriptor = LinuxSockets.boundSocket(any, LinuxSockets.SOCK_DGRAM, 0);
         try (DatagramSocket client = new DatagramSocket()) {
             LinuxDatagrams.enablePacketInfo(descriptor);
-            // It takes nothing from anybody else.
+            // A connected socket accepts replies only from this address.
             client.connect(InetAddress.ofLiteral(asked), port);
             for (int length : new int[] {1, 60_000}) {
                 client.send(new DatagramPacket(new byte[length], length));

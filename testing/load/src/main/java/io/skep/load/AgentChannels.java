@@ -48,18 +48,21 @@ final class AgentChannels implements AutoCloseable {
         return clock;
     }
 
-    /** Trusts whoever answers: only for the root certificate, which is compared with the token. */
+    /**
+     * Opens a channel without verifying the server. Use it only to fetch the root CA, which is checked against the join
+     * token.
+     */
     ManagedChannel unverified(InetSocketAddress manager) {
         return open(manager, NodeIdentity.CA_NAME, tls().trustManager(TlsIdentity.unverifiedServerTrust()));
     }
 
-    /** Trusts a manager of the root, and shows no certificate. */
+    /** Opens a channel that verifies the manager against the root CA, without a client certificate. */
     ManagedChannel anonymous(InetSocketAddress manager, TrustRoot root) {
         TlsIdentity identity = new TlsIdentity(TlsMaterial.anonymous(root), clock);
         return open(manager, NodeIdentity.CA_NAME, tls().trustManager(identity.serverTrust(NodeIdentity.CA_NAME)));
     }
 
-    /** Trusts a manager of the own cluster, and proves who the agent is. */
+    /** Opens a mutual TLS channel to a manager of the agent's cluster. */
     ManagedChannel authenticated(InetSocketAddress manager, TlsIdentity identity) {
         return open(
                 manager,

@@ -35,9 +35,9 @@ final class AgentFleet implements AutoCloseable {
     private final JoinToken token;
 
     /**
-     * Makes agents that have not joined yet, and their keys.
+     * Creates the agents and their keys, without joining them.
      *
-     * @param managers by turns the first manager of each agent
+     * @param managers assigned round-robin as each agent's first manager
      */
     AgentFleet(List<InetSocketAddress> managers, JoinToken token, int count, AgentSettings settings, long seed) {
         this.token = token;
@@ -53,7 +53,7 @@ final class AgentFleet implements AutoCloseable {
         }
     }
 
-    /** As a Docker Engine of Debian 12 on a board of four cores describes itself. */
+    /** Returns the node description of Docker Engine on a four-core Debian 12 host. */
     private static NodeDescription describe(int number) {
         EngineDescription.Builder engine = EngineDescription.newBuilder().setEngineVersion("20.10.24+dfsg1");
         for (String log : List.of(
@@ -82,11 +82,11 @@ final class AgentFleet implements AutoCloseable {
     }
 
     /**
-     * Lets some agents join and returns when each has its session and was told its tasks.
+     * Joins a range of agents, and waits until each has a session and its assignments.
      *
-     * @param from the number of the first of them
-     * @param to the number after the last of them
-     * @param parallel how many join at a time
+     * @param from the first index, inclusive
+     * @param to the last index, exclusive
+     * @param parallel the number of concurrent joins
      */
     void join(int from, int to, int parallel) throws LoadException, InterruptedException {
         CompletableFuture<Void> all = new CompletableFuture<>();
@@ -128,7 +128,7 @@ final class AgentFleet implements AutoCloseable {
         });
     }
 
-    /** Completes when the agents have seen that. */
+    /** Returns a future that completes when the statistics meet a condition. */
     CompletableFuture<Void> when(Function<FleetStats, Boolean> reached) {
         BooleanSupplier check = () -> reached.apply(seen);
         CompletableFuture<Void> future = new CompletableFuture<>();
@@ -136,7 +136,7 @@ final class AgentFleet implements AutoCloseable {
         return future;
     }
 
-    /** Runs something on the agents' thread and returns what it makes of what they have seen. */
+    /** Evaluates a function of the statistics on the agents' event loop. */
     <T> T query(Function<FleetStats, T> question) throws LoadException, InterruptedException {
         Supplier<T> answer = () -> question.apply(seen);
         return await(CompletableFuture.supplyAsync(answer, links.loop()));

@@ -56,7 +56,10 @@ final class AgentJoin {
         this.random = random;
     }
 
-    /** Begins; on the agents' thread, as is the completion. Fails with {@link LoadException}. */
+    /**
+     * Starts the join. Call it on the agents' event loop, where the future also completes. Fails with
+     * {@link LoadException}.
+     */
     static CompletableFuture<NodeCredentials> start(
             AgentChannels links,
             InetSocketAddress manager,

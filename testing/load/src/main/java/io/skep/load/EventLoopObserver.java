@@ -15,18 +15,14 @@ final class EventLoopObserver<T> implements StreamObserver<T> {
     private final Consumer<T> onMessage;
     private final Consumer<Status> onEnd;
 
-    /**
-     * Makes an observer.
-     *
-     * @param onEnd told how it ended; with OK when all went well
-     */
+    /** @param onEnd receives the final status, which is OK on success */
     EventLoopObserver(EventLoop loop, Consumer<T> onMessage, Consumer<Status> onEnd) {
         this.loop = loop;
         this.onMessage = onMessage;
         this.onEnd = onEnd;
     }
 
-    /** For a call with one answer: exactly one of both is told. */
+    /** Returns an observer for a unary call, which invokes exactly one of the callbacks. */
     static <T> EventLoopObserver<T> once(EventLoop loop, Consumer<T> onAnswer, Consumer<Status> onFailure) {
         return new EventLoopObserver<>(loop, onAnswer, status -> {
             if (!status.isOk()) {

@@ -24,12 +24,12 @@ final class FleetStats {
     private long reportCalls;
     private long sessionsLost;
 
-    /** The creation of a service begins now; its tasks are timed from here. */
+    /** Records the start of a service's creation, from which its task latencies are measured. */
     void serviceCreated(String name, long nowNanos) {
         createdNanos.put(name, nowNanos);
     }
 
-    /** Tasks that come from now on are not timed. */
+    /** Stops measuring the latencies of further tasks. */
     void stopTiming() {
         createdNanos.clear();
     }
@@ -43,7 +43,7 @@ final class FleetStats {
         changed();
     }
 
-    /** The manager has taken the report that a task runs. */
+    /** Records that the manager has accepted a task's RUNNING status. */
     void started(String service, String image, long nowNanos) {
         running++;
         runningOfImage.merge(image, 1, Integer::sum);
@@ -54,7 +54,7 @@ final class FleetStats {
         changed();
     }
 
-    /** A task that ran does so no more. */
+    /** Records that a running task has stopped. */
     void stopped(String image) {
         running--;
         runningOfImage.merge(image, -1, Integer::sum);
@@ -116,7 +116,7 @@ final class FleetStats {
         return toRunning;
     }
 
-    /** Completes the future when that is so. */
+    /** Completes the future once the condition is true. */
     void when(BooleanSupplier reached, CompletableFuture<Void> future) {
         milestones.add(new Milestone(reached, future));
         changed();

@@ -20,10 +20,7 @@ final class Latencies {
         return count;
     }
 
-    /**
-     * Returns the smallest duration that so many percent of all do not exceed, in milliseconds; not a number when there
-     * are none.
-     */
+    /** Returns the nearest-rank percentile, or NaN if there are no samples. */
     double percentileMillis(double percent) {
         if (count == 0) {
             return Double.NaN;

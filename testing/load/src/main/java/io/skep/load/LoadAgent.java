@@ -117,7 +117,7 @@ final class LoadAgent {
         this.random = random;
     }
 
-    /** Gets a certificate and opens the first session; completes when the manager has told it what to run. */
+    /** Obtains a certificate and opens the first session; completes when the first assignments arrive. */
     CompletableFuture<Void> join(JoinToken token, CertificateRequest request) {
         return AgentJoin.start(links, managers.getFirst(), token, request, random)
                 .thenCompose(accepted -> {
@@ -127,7 +127,7 @@ final class LoadAgent {
                 });
     }
 
-    /** Ends the session without a word, as an engine does that is switched off. */
+    /** Drops the session without notifying the manager, like an engine that is powered off. */
     void close() {
         closed = true;
         if (session != null) {
@@ -199,7 +199,7 @@ final class LoadAgent {
         }
     }
 
-    /** Takes the steps that need no time, up to one that does. */
+    /** Applies the instantaneous transitions, and schedules the first one that takes time. */
     private void advance(AssignedTask task) {
         while (!task.working && !task.removed) {
             SimulatedTaskLifecycle.Step step = SimulatedTaskLifecycle.next(task.state, task.desired);
@@ -214,7 +214,7 @@ final class LoadAgent {
                 var _ = loop.schedule(
                         () -> {
                             task.working = false;
-                            // What is wished may have changed meanwhile: a stop ends the work, nothing else does.
+                            // The desired state may have changed in the meantime. Only a shutdown cancels the step.
                             if (!task.removed
                                     && SimulatedTaskLifecycle.next(task.state, task.desired)
                                             .equals(step)) {

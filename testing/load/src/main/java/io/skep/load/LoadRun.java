@@ -77,7 +77,7 @@ final class LoadRun {
         this.progress = progress;
     }
 
-    /** Returns what was measured, in the form in which it is printed. */
+    /** Runs the benchmark, and returns the results in their output structure. */
     Map<String, Object> run() throws LoadException, InterruptedException {
         result.put("agents", plan.agents());
         result.put("tasks", plan.tasks());
@@ -205,7 +205,7 @@ final class LoadRun {
         }
     }
 
-    /** The first service gets a tenth of all tasks more, and loses them again. */
+    /** Scales the first service up by a tenth of all tasks, and down again. */
     private void scale(AgentFleet fleet, TimedApiClient api) throws LoadException, InterruptedException {
         int more = Math.max(1, plan.tasks() / 10);
         printProgress("scaling by " + more + " tasks");

@@ -181,7 +181,7 @@ public final class Main implements Callable<Integer> {
     }
 
     static int run(PrintWriter out, PrintWriter err, String... arguments) {
-        // Not a subcommand of picocli's: the options that a run must have would be demanded of it as well.
+        // Not a picocli subcommand, because the required options of a run would apply to it too.
         boolean table = arguments.length > 0 && arguments[0].equals("table");
         return new CommandLine(table ? new TableCommand() : new Main())
                 .setOut(out)

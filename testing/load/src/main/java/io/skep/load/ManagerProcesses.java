@@ -37,9 +37,9 @@ final class ManagerProcesses {
     private final List<Path> directories;
 
     /**
-     * Takes the processes to look at.
+     * Selects the processes and Raft log directories to measure.
      *
-     * @throws LoadException when one does not exist
+     * @throws LoadException if one does not exist
      */
     ManagerProcesses(List<Long> pids, List<Path> folders) throws LoadException {
         this.pids = List.copyOf(pids);
@@ -60,7 +60,7 @@ final class ManagerProcesses {
         return !directories.isEmpty();
     }
 
-    /** Returns the CPU time used so far by each manager, as user and as kernel. */
+    /** Returns each manager's user plus system CPU time so far. */
     List<Double> cpuSeconds() throws LoadException {
         List<Double> seconds = new ArrayList<>();
         for (long pid : pids) {
@@ -69,7 +69,7 @@ final class ManagerProcesses {
         return seconds;
     }
 
-    /** Reads a line of {@code /proc/PID/stat}; the name in it may hold blanks and brackets. */
+    /** Parses {@code /proc/PID/stat}, whose command name may contain spaces and parentheses. */
     static double cpuSeconds(String stat) {
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / (double) TICKS_PER_SECOND;
@@ -100,9 +100,7 @@ final class ManagerProcesses {
         return 0;
     }
 
-    /**
-     * The histogram of a JVM's heap comes after a full collection; other processes have no heap that tells its size.
-     */
+    /** Returns a JVM's live heap from its class histogram, which forces a full collection; 0 for other processes. */
     private static long liveHeapBytes(long pid) {
         try {
             Path executable = Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "exe"));
@@ -128,7 +126,7 @@ final class ManagerProcesses {
         }
     }
 
-    /** The length of a file without the zeros at its end: Docker's log is a file of 64 MB from the start. */
+    /** Returns a file's length without trailing zeros, because Docker preallocates 64 MB for its Raft log. */
     static long usedBytes(Path file, long size) {
         try (FileChannel channel = FileChannel.open(file)) {
             ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
@@ -149,7 +147,7 @@ final class ManagerProcesses {
         }
     }
 
-    /** Returns the bytes of all files in the folders of the logs. */
+    /** Returns the used bytes of all files in the Raft log directories. */
     long logBytes() throws LoadException {
         long[] sum = {0};
         for (Path directory : directories) {

@@ -19,7 +19,7 @@ final class PendingStatusReports {
         waiting.put(taskId, status);
     }
 
-    /** Puts back what could not be sent, unless something newer waits. */
+    /** Requeues updates that could not be sent, unless the task has a newer status queued. */
     void requeue(List<TaskStatusUpdate> updates) {
         for (TaskStatusUpdate update : updates) {
             waiting.putIfAbsent(update.getTaskId(), update.getStatus());
@@ -34,7 +34,7 @@ final class PendingStatusReports {
         return waiting.isEmpty();
     }
 
-    /** Takes up to that many, the tasks that wait longest first. */
+    /** Removes and returns up to {@code countMax} updates, the longest-waiting tasks first. */
     List<TaskStatusUpdate> take(int countMax) {
         List<TaskStatusUpdate> taken = new ArrayList<>(Math.min(countMax, waiting.size()));
         Iterator<Map.Entry<String, TaskStatus>> entries = waiting.entrySet().iterator();

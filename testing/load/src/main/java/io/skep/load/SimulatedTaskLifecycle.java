@@ -12,7 +12,7 @@ final class SimulatedTaskLifecycle {
     /** The operation that takes time on a real host before a state is reached. */
     enum Work {
         NONE,
-        /** Fetching the image and making the container. */
+        /** Pulling the image and creating the container. */
         PREPARE,
         START,
         STOP
@@ -29,7 +29,7 @@ final class SimulatedTaskLifecycle {
 
     private static final Step NOTHING = new Step(Work.NONE, TaskState.UNRECOGNIZED, "");
 
-    /** Returns the next step, or one whose state is UNRECOGNIZED when the task is where it should be. */
+    /** Returns the next step, or one with state UNRECOGNIZED if the task has reached its desired state. */
     static Step next(TaskState state, TaskState desired) {
         if (desired.getNumber() >= TaskState.SHUTDOWN_VALUE) {
             return state.getNumber() >= TaskState.COMPLETE_VALUE

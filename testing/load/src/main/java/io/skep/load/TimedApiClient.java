@@ -67,7 +67,7 @@ final class TimedApiClient implements AutoCloseable {
         this.target = target;
     }
 
-    /** Times of the calls made so far, by the names they were given. */
+    /** Returns the latencies so far, by call name. */
     Map<String, Latencies> latencies() {
         return latencies;
     }

@@ -41,11 +41,11 @@ final class ManagerProcesses {
      *
      * @throws LoadException if one does not exist
      */
-    ManagerProcesses(List<Long> pids, List<Path> folders) throws LoadException {
+    ManagerProcesses(List<Long> pids, List<Path> directories) throws LoadException {
         this.pids = List.copyOf(pids);
-        this.directories = List.copyOf(folders);
+        this.directories = List.copyOf(directories);
         cpuSeconds();
-        for (Path directory : folders) {
+        for (Path directory : directories) {
             if (!Files.isDirectory(directory)) {
                 throw new LoadException("directory " + directory + " does not exist");
             }

@@ -38,7 +38,7 @@ public final class Simulate {
         this.out = out;
     }
 
-    /** Runs the command; its exit status tells whether every run kept the rules. */
+    /** Runs the command. The exit status shows whether the invariants held in every run. */
     public static void main(String[] arguments) {
         System.exit(new Simulate(System.out).run(arguments));
     }

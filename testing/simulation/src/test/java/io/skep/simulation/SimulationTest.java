@@ -79,7 +79,7 @@ class SimulationTest {
                 .isEqualTo("all invariants hold");
     }
 
-    /** Nothing of a run may come from the machine: the order of a hash, a clock, a thread. */
+    /** A run must not depend on hash order, the real clock or thread scheduling. */
     @Test
     void anotherJvmSeesTheSameRun() throws Exception {
         long seed = 42;
@@ -102,7 +102,7 @@ class SimulationTest {
                 .start();
         List<String> lines = other.inputReader(StandardCharsets.UTF_8).readAllLines();
         assertThat(other.waitFor()).isZero();
-        // The last line sums up.
+        // Skip the last line, which is the summary.
         MessageDigest there = MessageDigest.getInstance("SHA-256");
         lines.subList(0, lines.size() - 1)
                 .forEach(line -> there.update((line + System.lineSeparator()).getBytes(StandardCharsets.UTF_8)));

@@ -108,7 +108,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
         require(Objects.equals(networking, engine.networking), "did not recover its networks");
         for (Container each : engine.running()) {
             TaskStatus stored = engine.stored.get(each.task.getId());
-            // One that is starting may wait for its secrets.
+            // A starting task may still be waiting for its secrets.
             require(
                     controllers.containsKey(each.task.getId())
                             || (stored != null && stored.getState() == TaskState.STARTING),
@@ -184,10 +184,10 @@ final class CheckedTaskManager implements InspectableTaskRunner {
 
     @Override
     public void crash() {
-        // Containers go on without their daemon.
+        // Containers outlive their daemon.
     }
 
-    /** Tells the task manager that the runtime hangs, and checks that it ends every task that has no process. */
+    /** Reports a hung runtime to the task manager, and checks that it terminates every task that has no process. */
     void reportOutage() {
         List<String> dead = engine.ids().stream()
                 .map(id -> Objects.requireNonNull(engine.container(id)))
@@ -229,7 +229,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
         return container != null && container.isRunning();
     }
 
-    /** Fails unless a task's new status is true. */
+    /** Checks a task's new status against the actual state of its container. */
     private void check(String taskId, TaskStatus status) {
         TaskStatus before = engine.stored.put(taskId, status);
         if (before == null || before.getState() == status.getState()) {

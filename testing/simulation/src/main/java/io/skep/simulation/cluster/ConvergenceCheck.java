@@ -37,7 +37,7 @@ final class ConvergenceCheck {
         this.world = world;
     }
 
-    /** Returns what is not as it should be, or null when all is. */
+    /** Describes the first deviation from the desired state, or returns null if the cluster has converged. */
     @Nullable
     String missing() {
         ClusterState state = world.invariants().state();
@@ -72,7 +72,7 @@ final class ConvergenceCheck {
         return began;
     }
 
-    /** Returns the tasks that have not terminated, including those that are stopping; in a stable cluster they stay. */
+    /** Returns the tasks that have not terminated, including stopping ones. The set is constant in a stable cluster. */
     Set<String> liveTasks() {
         Set<String> found = new TreeSet<>();
         for (Task task : world.invariants().state().tasks().values()) {
@@ -91,14 +91,14 @@ final class ConvergenceCheck {
         for (SimulatedNode machine : world.nodes()) {
             SimulatedNode.ManagerProcess manager = machine.manager();
             if (machine.nodeId != null && state.nodes().get(machine.nodeId) == null) {
-                // It was removed, and nobody tells it anything any more.
+                // A removed node receives no more updates.
                 continue;
             }
             boolean should = machine.nodeId != null
                     && !machine.isDown()
                     && isManager(state.nodes().get(machine.nodeId));
             if (machine.nodeId != null && knowsNoManager(machine)) {
-                // It never heard that it was promoted or demoted.
+                // The node never learned of its promotion or demotion.
                 continue;
             }
             if (should != (manager != null)) {
@@ -136,7 +136,7 @@ final class ConvergenceCheck {
             }
             SimulatedNode machine = world.nodeById(node.getId());
             if (machine != null && knowsNoManager(machine)) {
-                // All managers it knew went while it was away: only someone who tells it another can help.
+                // All its known managers left while it was offline, so it needs to be given a new address.
                 continue;
             }
             boolean there = machine != null && !machine.isDown();
@@ -148,7 +148,7 @@ final class ConvergenceCheck {
         return null;
     }
 
-    /** Returns whether none of those that a node knows of as managers, itself included, is one. */
+    /** Returns whether none of a node's known managers, including itself, is still an active manager. */
     private boolean knowsNoManager(SimulatedNode machine) {
         Set<String> known = new HashSet<>();
         machine.known.all().forEach(peer -> known.add(peer.getAddr()));
@@ -159,7 +159,7 @@ final class ConvergenceCheck {
         return world.nodes().stream().noneMatch(each -> isActiveManager(each) && known.contains(each.managerAddress()));
     }
 
-    /** Returns whether a node is a manager for the others too: one may have lost its place while it was cut off. */
+    /** Returns whether the cluster considers a node a manager. It may have been removed during a partition. */
     private boolean isActiveManager(SimulatedNode machine) {
         String nodeId = machine.nodeId;
         SimulatedConsensus leader = world.quorum().leader();
@@ -218,7 +218,7 @@ final class ConvergenceCheck {
             if (node != null
                     && node.getSpec().getAvailability() == Availability.PAUSE
                     && service.getSpec().hasGlobal()) {
-                // Nothing can begin there in its place.
+                // No replacement can start on that node.
                 continue;
             }
             replaceable.add(task);
@@ -234,7 +234,7 @@ final class ConvergenceCheck {
             long count = service.getSpec().getReplicated().getReplicas();
             return wanted.size() == count ? null : name + " has " + wanted.size() + " tasks of " + count;
         }
-        // On a node that is paused tasks stay, and none begin.
+        // A paused node keeps its tasks but gets no new ones.
         long count = wanted.stream()
                 .map(task -> state.nodes().get(task.getNodeId()))
                 .filter(node -> node != null && node.getSpec().getAvailability() == Availability.ACTIVE)
@@ -261,7 +261,7 @@ final class ConvergenceCheck {
             if (task.getStatus().getState() == TaskState.COMPLETE) {
                 slots.add(task.getSlot());
                 nodes.add(task.getNodeId());
-                // One that was given up because its node was lost may come to its end there all the same.
+                // A task that was abandoned with its lost node may still complete there.
                 if (service.getSpec().hasReplicatedJob()
                         && !world.invariants().isAbandoned(task.getId())
                         && !slotsInSight.add(task.getSlot())) {
@@ -286,7 +286,7 @@ final class ConvergenceCheck {
         return null;
     }
 
-    /** Returns whether a part of a job may have been given up with this task, as it may not be restarted for ever. */
+    /** Returns whether this unsuccessful task may be the last of its job slot, because restarts are limited. */
     private static boolean isGivenUp(Task task) {
         RestartPolicy policy = task.getSpec().getRestart();
         boolean over = task.getStatus().getStateValue() > TaskState.COMPLETE_VALUE
@@ -294,7 +294,7 @@ final class ConvergenceCheck {
         return over && (policy.getCondition() == RestartCondition.NONE || policy.getMaxAttempts() > 0);
     }
 
-    /** Compares what is on the nodes with the cluster state. */
+    /** Compares the tasks, secrets and configs on the nodes with the cluster state. */
     private @Nullable String tasks(ClusterState state) {
         for (Task task : state.tasks().values()) {
             Node node = state.nodes().get(task.getNodeId());
@@ -345,7 +345,7 @@ final class ConvergenceCheck {
                 return machine + " knows tasks " + agent.runner.tasks() + " and should know " + told;
             }
             Set<String> has = new HashSet<>(agent.runner.dependencies());
-            // What was removed while a task uses it stays there as long as the task.
+            // A removed secret or config stays on the node as long as a task that uses it.
             if (!has.containsAll(needed) || !used.containsAll(has)) {
                 return machine + " has secrets and configs " + has + " and needs " + needed;
             }

@@ -30,7 +30,7 @@ final class FaultInjector {
         List<SimulatedNode> nodes = world.nodes();
         SimulatedNode node = nodes.get(random.nextInt(nodes.size()));
         SimulatedNode other = nodes.get(random.nextInt(nodes.size()));
-        // Managers are hit as often as all others together.
+        // Half of the faults target a manager specifically.
         if (random.nextBoolean()) {
             List<SimulatedNode> managers =
                     nodes.stream().filter(each -> each.manager() != null).toList();
@@ -221,7 +221,7 @@ final class FaultInjector {
         if (error > SECOND * 86_400) {
             world.invariants().clocks().onClockAhead(machine.name());
         }
-        // Also after the other faults have ended: the only manager would believe its clock after some minutes.
+        // Corrected even after faults have ended, because a single manager trusts its clock after a few minutes.
         world.time().afterNanos(nanos, () -> machine.host.wallOffsetNanos -= error);
         clocksSteadyNanos = Math.max(clocksSteadyNanos, world.time().nanos() + nanos);
     }
@@ -238,7 +238,7 @@ final class FaultInjector {
         }
     }
 
-    /** The container runs on, for a time before or after the end of its lease. */
+    /** Isolates a writer's node or kills its daemon, possibly beyond its lease. The container keeps running. */
     private void loseWriter(Action action, Random random) {
         SimulatedNode writer = SpecGenerator.pick(
                 world.nodes().stream().filter(this::writesSharedVolume).toList(), random);
@@ -264,7 +264,7 @@ final class FaultInjector {
                                 && !VolumePredicates.writtenShared(task).isEmpty());
     }
 
-    /** Most nodes are back before they count as down, so the state keeps saying that their tasks run. */
+    /** Powers off all nodes. Most return before they are marked down, so their tasks still appear to be running. */
     private void cutPower(Random random) {
         for (SimulatedNode each : world.nodes()) {
             String nodeId = each.nodeId;

@@ -39,7 +39,7 @@ final class GossipSimulation {
     private static final int PORT = 7946;
     private static final int LATENCY_SPREAD_NANOS = 2_000_000;
 
-    /** One in so many datagrams is lost while bad things happen. */
+    /** One in this many datagrams is lost during fault injection. */
     private static final int LOST = 20;
 
     private final SimulatedCluster world;
@@ -52,12 +52,12 @@ final class GossipSimulation {
         this.random = random;
     }
 
-    /** Prepares what a daemon tells others: from when it first knows the managers, for as long as it lives. */
+    /** Creates a daemon's gossip endpoint, which is active from its first manager list until the daemon exits. */
     GossipNode talker(SimulatedProcess process) {
         return new GossipNode(process, "g" + names++);
     }
 
-    /** Waits until all agree. */
+    /** Waits for gossip to converge, and records a violation on timeout. */
     void check() {
         long end = world.time().nanos() + AGREED_NANOS;
         String wrong = wrong();
@@ -72,7 +72,7 @@ final class GossipSimulation {
         }
     }
 
-    /** Returns what a node knows wrongly; nothing when all is well. */
+    /** Describes the first incorrect gossip state of a node, or returns an empty string. */
     private String wrong() {
         List<GossipNode> living = talkers.values().stream()
                 .filter(each -> each.process.isAlive() && each.process.host().up)
@@ -115,10 +115,10 @@ final class GossipSimulation {
         private final InetSocketAddress address;
         private final GossipCore core;
 
-        /** Places of containers that run here, by network and task. */
+        /** The endpoints of the local containers, by network and task. */
         private final Map<String, String> own = new TreeMap<>();
 
-        /** How many containers each network has here. */
+        /** The number of local containers in each network. */
         private final Map<String, Integer> networks = new HashMap<>();
 
         private final Map<String, String> heard = new TreeMap<>();
@@ -236,7 +236,7 @@ final class GossipSimulation {
             });
         }
 
-        /** Lets another daemon take something, if it gets there and the daemon lives. */
+        /** Delivers a message to another daemon, if it is reachable and alive. */
         private void send(InetSocketAddress to, Consumer<GossipNode> what) {
             GossipNode first = talkers.get(to);
             SimulatedHost from = process.host();

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** The task runner of one daemon process, with the accessors that the checks need. */
 interface InspectableTaskRunner extends TaskRunner {
-    /** Returns the ids of the tasks of which anything is on the node. */
+    /** Returns the IDs of the tasks that have any state on the node. */
     Collection<String> tasks();
 
     /** Returns the ids of the secrets and configs that the node has. */
@@ -16,6 +16,6 @@ interface InspectableTaskRunner extends TaskRunner {
     /** Returns the gossip and IPsec keys that the node uses. */
     List<EncryptionKey> networkKeys();
 
-    /** The daemon ended without warning. */
+    /** Called when the daemon crashes. */
     void crash();
 }

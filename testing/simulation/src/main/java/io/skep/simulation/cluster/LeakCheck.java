@@ -41,7 +41,7 @@ final class LeakCheck {
     private static final String MEMORY = "leader cache consistency";
     private static final int SPARE = 40;
 
-    /** Collections of callers that wait, which are empty when nobody asks for anything. */
+    /** The collections of pending requests, which must be empty in an idle cluster. */
     private static final Set<String> EMPTY_AT_REST = Set.of(
             "VersionWatch.waiting",
             "LeaderRuntime.waiting",
@@ -56,7 +56,7 @@ final class LeakCheck {
 
     private static final int OPEN_CALLS_MAX = 4;
 
-    /** What a leader keeps of the state, neither more nor less than there is. */
+    /** The leader's caches, which must match the cluster state exactly. */
     private static final Set<String> FOLLOWS_FROM_STATE = Set.of(
             "SubnetAddressPool.owners",
             "GlobalOrchestrator.globalServices",
@@ -112,7 +112,7 @@ final class LeakCheck {
         int limit = 3 * objects + SPARE;
         Set<String> notFound = new TreeSet<>(EMPTY_AT_REST);
         notFound.add(OPEN_CALLS);
-        // A manager that was removed has no leader, so each call that agents and its own retries make waits in vain.
+        // A removed manager has no leader, so calls from agents and its own retries stay open until they time out.
         int callsMax = part.consensus.leadership().leaderId() == null ? limit : OPEN_CALLS_MAX;
         walk(part.plane, (name, value) -> {
             notFound.remove(name);
@@ -147,8 +147,8 @@ final class LeakCheck {
     }
 
     /**
-     * Holds what the leader remembers against what a new one would: all that a leader keeps beside the state follows
-     * from the state, so at rest both have the same, and a new one finds nothing to do.
+     * Compares the leader's caches with those of a new leader. All caches derive from the cluster state, so in an idle
+     * cluster they must be equal, and the new leader must have nothing to do.
      */
     void checkMemory(String manager, SimulatedNode.ManagerProcess part) {
         List<ControlLoop> loops = new ArrayList<>();
@@ -196,14 +196,14 @@ final class LeakCheck {
 
     private void requireIdle(String manager, ControlLoop fresh, ClusterState state, Instant now) {
         Transaction transaction = new Transaction(state, now);
-        // An update that is stuck has slots in progress that the state does not tell; a new leader may pick others.
-        // It may also try once more to replace a task that went on because its replacement failed.
+        // The state does not record which slots a stuck update has in progress, so a new leader may pick others. It may
+        // also retry replacing a task that kept running because its replacement failed.
         if (state.services().values().stream()
                 .anyMatch(service -> TaskPredicates.isUpdating(service) || hasFailedSlot(state, service))) {
             return;
         }
         fresh.step(transaction, now, List.of());
-        // Of several networks that are full, a task may name any.
+        // If several networks are full, a task's error may name any of them.
         Event<?> first = transaction.events().stream()
                 .filter(event -> !(event.before() instanceof Task before
                         && TaskPredicates.is(before, TaskState.NEW)
@@ -249,7 +249,7 @@ final class LeakCheck {
                 + after.stream().filter(line -> !before.contains(line)).toList();
     }
 
-    /** Returns the sorted entries of the collections that follow from the state: their keys, and owners' names. */
+    /** Returns the sorted entries of the leader's caches: each key, with its owner if it has one. */
     private static Map<String, List<String>> memory(Object root) {
         Map<String, List<String>> memory = new TreeMap<>();
         walk(root, (name, value) -> {

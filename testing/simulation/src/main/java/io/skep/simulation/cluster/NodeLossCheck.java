@@ -21,19 +21,19 @@ final class NodeLossCheck {
     private static final long SECOND = 1_000_000_000L;
     private static final long INTERRUPTION_NANOS = 3 * SECOND;
 
-    /** How long a node may be gone before the cluster counts it as down, and wants its tasks to run elsewhere. */
+    /** The time limit for marking a dead node as down and rescheduling its tasks. */
     private static final long NOTICED_NANOS = 5 * SECOND;
 
-    /** How long it takes at most until another manager leads. */
+    /** The time limit for electing a new leader. */
     private static final long ELECTION_NANOS = SECOND;
 
-    /** How long after that a node which lost its manager would be taken for lost as well. */
+    /** The further time in which a node that lost its manager could wrongly be marked down too. */
     private static final long OTHERS_NANOS = 15 * SECOND;
 
     /** How long a new leader waits for a node that no manager reports. */
     private static final long FIRST_GRACE_NANOS = 30 * SECOND;
 
-    /** Within that, with time to reconnect, but more than a leader allows a node that it has heard of. */
+    /** Within the first grace period, with time to reconnect, but beyond the timeout of an already reported node. */
     private static final long LATE_NANOS = 18 * SECOND;
 
     private static final String RULE = "failure detection";
@@ -123,7 +123,7 @@ final class NodeLossCheck {
     }
 
     private void interrupt(SimulatedNode machine) {
-        // Nothing has the same phase each time, such as the probes of the kernels.
+        // Randomize the phase relative to periodic events, such as TCP keepalive probes.
         pass(random.nextLong(2 * SECOND));
         List<SimulatedNode> ready = ready();
         long version = state().version();
@@ -168,7 +168,7 @@ final class NodeLossCheck {
         }
     }
 
-    /** Wants that the cluster took none of these machines for lost, not even for a moment. */
+    /** Checks that none of these nodes was marked down, even briefly. */
     private void requireReady(List<SimulatedNode> machines, long sinceVersion, String event) {
         if (world.verdict().first() != null) {
             return;

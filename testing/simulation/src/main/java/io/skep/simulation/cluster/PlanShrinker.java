@@ -19,7 +19,7 @@ public final class PlanShrinker {
         this.progress = progress;
     }
 
-    /** Cuts a plan down that breaks a rule as that violation tells it, but for names, numbers and times. */
+    /** Shrinks a plan while it causes the same violation, ignoring names, numbers and times in the message. */
     public Plan shrink(Plan plan, InvariantViolation violation) {
         String kind = kind(violation);
         List<Action> actions = plan.actions();

@@ -178,7 +178,7 @@ final class SimulatedClients {
         sent.add(request);
         authorizeAndExecute(manager, request, action.kind().name());
         if (random.nextInt(4) == 0) {
-            // Whoever got no answer asks again, and somebody else.
+            // Retry through a random manager, as a client does that got no response.
             world.time().afterNanos(random.nextInt(4) * 700_000_000L, () -> {
                 SimulatedNode.@Nullable ManagerProcess other = SpecGenerator.pick(world.runningManagers(), random);
                 if (other != null) {
@@ -206,7 +206,7 @@ final class SimulatedClients {
         }
     }
 
-    /** Makes more requests than the cluster remembers; they change nothing. */
+    /** Overflows the command result cache with requests that change nothing. */
     private void flood() {
         SimulatedNode.ManagerProcess manager = world.leader();
         if (manager == null) {
@@ -235,7 +235,7 @@ final class SimulatedClients {
         }
     }
 
-    /** Asks a manager as the API does, which refuses at once what its own state does not allow. */
+    /** Sends a command as the API does, which first authorizes it against the manager's local state. */
     void authorizeAndExecute(SimulatedNode.ManagerProcess manager, Command command, String what) {
         try {
             CommandAuthorizer.require(manager.store.state(), command);
@@ -249,7 +249,7 @@ final class SimulatedClients {
         execute(manager, command, what);
     }
 
-    /** Asks a manager to run a command, and checks what it answers. */
+    /** Creates a service with {@link #executeAndSettle}. */
     void createAndSettle(ServiceSpec.Builder spec) {
         Command.Builder command = Command.newBuilder()
                 .setRequestId("create-" + spec.getAnnotations().getName());
@@ -257,7 +257,7 @@ final class SimulatedClients {
         executeAndSettle(command.build());
     }
 
-    /** Sends a command to the leader of a converged cluster, and lets its effects happen. */
+    /** Sends a command to the leader of a converged cluster, and advances time for it to take effect. */
     void executeAndSettle(Command command) {
         SimulatedNode.ManagerProcess leader = world.leader();
         if (leader != null) {
@@ -314,8 +314,8 @@ final class SimulatedClients {
     /**
      * Records and checks a failed request.
      *
-     * @param counts false when somebody else asked the same meanwhile: this one may have been refused before the other
-     *     was not
+     * @param counts false if the request was also sent concurrently: the duplicate may have succeeded after this
+     *     rejection
      */
     private void failed(
             SimulatedNode.ManagerProcess manager, String requestId, @Nullable Throwable failure, boolean counts) {

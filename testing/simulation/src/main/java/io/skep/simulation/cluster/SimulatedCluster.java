@@ -110,7 +110,7 @@ public final class SimulatedCluster {
         this.gossip = plan.gossips() ? new GossipSimulation(this, random("gossip")) : null;
     }
 
-    /** Runs a plan to its end, or to the first broken rule. */
+    /** Runs a plan until its end or the first invariant violation. */
     public static Result run(Plan plan, @Nullable Consumer<String> out) {
         SimulatedCluster world = new SimulatedCluster(plan, out);
         LogCapture.setSink(world.new Logs());
@@ -169,7 +169,7 @@ public final class SimulatedCluster {
         return invariants;
     }
 
-    /** Returns what nodes tell each other of networks, or null when they do not in this run. */
+    /** Returns the gossip simulation, or null if this run has none. */
     @Nullable
     GossipSimulation gossip() {
         return gossip;
@@ -194,7 +194,7 @@ public final class SimulatedCluster {
         return null;
     }
 
-    /** Returns the control planes that take commands. */
+    /** Returns the managers that accept commands. */
     List<SimulatedNode.ManagerProcess> runningManagers() {
         List<SimulatedNode.ManagerProcess> found = new ArrayList<>();
         for (SimulatedNode board : nodes) {
@@ -227,7 +227,7 @@ public final class SimulatedCluster {
                 awaitConvergence();
             }
         } catch (RuntimeException e) {
-            // From outside every simulated process, such as a daemon that restores its snapshot at its start.
+            // Thrown outside any simulated process, for example while a starting daemon restores its snapshot.
             verdict.unexpected(e);
         }
         InvariantViolation violation = verdict.first();
@@ -290,7 +290,7 @@ public final class SimulatedCluster {
         return cluster.build();
     }
 
-    /** Lets a machine join, however long it takes. */
+    /** Joins a node to the cluster, retrying until it succeeds. */
     private void join(SimulatedNode board, boolean asManager) {
         if (board.nodeId != null) {
             return;
@@ -483,7 +483,7 @@ public final class SimulatedCluster {
         }
     }
 
-    /** Lets time pass until then, or until a rule is broken. */
+    /** Runs events until the given time or the first invariant violation. */
     void runUntil(long end) {
         long at = -1;
         int count = 0;

@@ -47,7 +47,7 @@ final class SimulatedController implements TaskController {
         @Override
         public void cancel() {
             cancelled = true;
-            // One that ignores this has to be overtaken.
+            // A faulty operation ignores cancellation, and the task manager must abandon it.
             if (!hasTrouble()) {
                 fail(TaskFailure.temporary("cancelled"));
             }
@@ -84,7 +84,7 @@ final class SimulatedController implements TaskController {
             }
         }
 
-        /** Ends as the container did. */
+        /** Completes the operation according to the container's exit code. */
         void endAs(int exitCode) {
             if (exitCode == 0) {
                 succeed();
@@ -125,7 +125,7 @@ final class SimulatedController implements TaskController {
         this.dependencies = dependencies;
     }
 
-    /** Returns whether an operation has failed for good. */
+    /** Returns whether an operation has failed permanently. */
     boolean hasFailed() {
         return failed;
     }
@@ -145,7 +145,7 @@ final class SimulatedController implements TaskController {
         }
     }
 
-    /** Begins an operation, which may fail in a way that another try heals. */
+    /** Starts an operation, possibly injecting a temporary failure. */
     private Work begin(Consumer<Work> operation) {
         require(last == null || last.cancelled || last.ended.isDone(), "has two concurrent operations");
         Work work = new Work();

@@ -37,7 +37,7 @@ final class SimulatedEngine {
         final Task task;
         boolean started;
 
-        /** Null unless it has ended. */
+        /** Null until the container has exited. */
         @Nullable
         Integer exitCode;
 
@@ -75,7 +75,7 @@ final class SimulatedEngine {
             }
         }
 
-        /** Extends its lease, or revokes it with 0. The watchdog looks once a second, and needs no daemon. */
+        /** Extends the lease, or revokes it with 0. The watchdog checks once a second, even without a daemon. */
         void leaseUntil(long endNanos) {
             leaseEndNanos = endNanos == 0 ? 0 : Math.max(leaseEndNanos, endNanos);
             after(Math.max(0, leaseEndNanos - world.time().nanos()) / 1_000_000 + WATCHDOG_MILLIS, () -> {
@@ -115,7 +115,7 @@ final class SimulatedEngine {
     private @Nullable Path directory;
     private @Nullable FileTaskStore files;
 
-    /** What the daemon last stored: each task's status, and the networks. */
+    /** The status that the daemon last stored for each task. */
     final Map<String, TaskStatus> stored = new LinkedHashMap<>();
 
     @Nullable
@@ -129,7 +129,7 @@ final class SimulatedEngine {
         this.witness = witness;
     }
 
-    /** Returns whether a task misbehaves as that image does; none does once all is calm. */
+    /** Returns whether a task has the faulty behaviour of an image; always false once faults have ended. */
     boolean is(Task task, String image) {
         return !world.faultsEnded() && task.getSpec().getContainer().getImage().startsWith(image);
     }
@@ -194,7 +194,7 @@ final class SimulatedEngine {
         }
     }
 
-    /** Deletes its files. */
+    /** Deletes the task store's files. */
     void discard() {
         try {
             closeStore();

@@ -65,12 +65,12 @@ final class SimulatedNode {
     final KnownManagers known;
     private final String architecture;
 
-    /** Its id in the cluster, or null while it has none. */
+    /** The node ID, or null while the node is not in the cluster. */
     @Nullable
     String nodeId;
 
     int joins;
-    /** The managers that it was last told of, for gossip after a restart; a task manager stores them itself. */
+    /** The last received manager list, which seeds gossip after a restart. A task manager stores its own copy. */
     private List<Peer> seeds = List.of();
 
     private @Nullable SimulatedEngine engine;
@@ -78,15 +78,14 @@ final class SimulatedNode {
     private @Nullable ManagerProcess manager;
     private @Nullable AgentProcess agent;
 
-    /** What its certificate says. */
     private boolean hasManagerCertificate;
 
-    /** True while it is off, or its daemon is. */
+    /** True while the host is powered off or its daemon is stopped. */
     private boolean down;
 
     private boolean outageReported;
 
-    /** True when it will not come back. */
+    /** True if the node is lost permanently. */
     boolean lost;
 
     SimulatedNode(SimulatedCluster world, SimulatedHost host, Random random, String architecture) {
@@ -193,7 +192,7 @@ final class SimulatedNode {
             });
         }
 
-        /** The cluster does not take this manager, and may do so later: it is asked again with nothing of the past. */
+        /** Retries a rejected join after a delay, with an empty log, since the cluster may accept it later. */
         private void rejoinWithEmptyLog() {
             AgentProcess daemon = agent;
             if (manager != this || daemon == null) {
@@ -310,7 +309,7 @@ final class SimulatedNode {
             world.trace().log("session", name(), () -> "ended: " + status.getCode() + " " + status.getDescription());
         }
 
-        /** Stands for a new certificate: its role is that of the newest state, however old the word was to get one. */
+        /** Simulates a renewal. The role comes from the latest state, however stale the triggering message was. */
         private void renewCertificate() {
             Node node = world.invariants().state().nodes().get(self);
             if (node == null || node.getRole() != node.getSpec().getDesiredRole()) {
@@ -460,7 +459,7 @@ final class SimulatedNode {
                 : List.of();
     }
 
-    /** Begins the cluster as its first manager. */
+    /** Creates the cluster with this node as its first manager. */
     void bootstrap(Start.Bootstrap start) {
         nodeId = start.cluster().getNode().getId();
         joins = 1;
@@ -473,7 +472,7 @@ final class SimulatedNode {
         startAgent();
     }
 
-    /** The cluster took it in. */
+    /** Called when the cluster has accepted this node. */
     void joined(String id, boolean asManager) {
         nodeId = id;
         hasManagerCertificate = asManager;
@@ -523,7 +522,7 @@ final class SimulatedNode {
         }
     }
 
-    /** The cluster removed the node: nothing of it is left but the machine. */
+    /** Discards all swarm state after the cluster has removed the node. */
     void leave() {
         endManager();
         if (agent != null) {
@@ -539,7 +538,7 @@ final class SimulatedNode {
         hasManagerCertificate = false;
     }
 
-    /** Ends the daemon without warning; with the power, what was not synchronised is lost. */
+    /** Kills the daemon. A power loss also discards unsynced data. */
     void crash(boolean power) {
         if (down) {
             return;
@@ -565,7 +564,7 @@ final class SimulatedNode {
         }
     }
 
-    /** The host stops its containers and goes off. */
+    /** Stops the containers and powers off the host. */
     void shutDown() {
         exitContainers(SimulatedEngine.HOST_SHUTDOWN);
         crash(true);
@@ -577,7 +576,7 @@ final class SimulatedNode {
         }
     }
 
-    /** Lets one of its containers end by itself. */
+    /** Makes a random running container exit. */
     void killContainer(Random chance) {
         SimulatedEngine.Container container = engine == null ? null : SpecGenerator.pick(engine.running(), chance);
         if (container != null) {
@@ -585,7 +584,7 @@ final class SimulatedNode {
         }
     }
 
-    /** Its probe has found that the container runtime hangs. */
+    /** Simulates a health probe that finds the container runtime hung. */
     void reportOutage() {
         outageReported = true;
         AgentProcess daemon = agent;
@@ -606,7 +605,7 @@ final class SimulatedNode {
         outageReported = false;
     }
 
-    /** Deletes the real files that it has. */
+    /** Deletes the node's temporary files. */
     void discard() {
         if (engine != null) {
             engine.discard();

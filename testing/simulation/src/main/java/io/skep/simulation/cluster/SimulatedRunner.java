@@ -105,7 +105,7 @@ final class SimulatedRunner implements InspectableTaskRunner {
                             }));
         }
 
-        /** Does the next thing that is to be done. */
+        /** Advances the task toward its desired state. */
         void advance() {
             if (isOver() || underWay) {
                 return;
@@ -204,7 +204,7 @@ final class SimulatedRunner implements InspectableTaskRunner {
     /**
      * Creates a runner.
      *
-     * @param isCalm whether all images are good by now
+     * @param isCalm whether faults have ended, after which no image misbehaves
      */
     SimulatedRunner(
             SimulatedProcess process,
@@ -232,7 +232,7 @@ final class SimulatedRunner implements InspectableTaskRunner {
         newConfigs.forEach(config -> configs.add(config.getId()));
     }
 
-    /** Returns a secret or config that a task uses and that is not here, or null. */
+    /** Returns the ID of a task's secret or config that this node lacks, or null. */
     private @Nullable String missing(Task task) {
         for (SecretReference reference : task.getSpec().getContainer().getSecretsList()) {
             if (!secrets.contains(reference.getSecretId())) {

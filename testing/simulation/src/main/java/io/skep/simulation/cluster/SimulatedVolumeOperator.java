@@ -198,7 +198,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             }
         }
 
-        /** As {@code VolumeRestorer}: prepares, asks the leader, and commits unless a writer has come between. */
+        /** Like {@code VolumeRestorer}: prepares, confirms with the leader, and commits unless a writer has started. */
         private void swap(String name, VolumeJob job) {
             BooleanSupplier untouched;
             if (SimulatedVolumes.isShared(name)) {
@@ -227,7 +227,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         private void install(String name, VolumeJob job) {
             volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
             SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), name);
-            // A write of its own tells the restored data from the data that the snapshot was taken of.
+            // An extra write distinguishes the restored data from the original.
             copy.lastWrite = volumes.restores.computeIfAbsent(job.getId(), _ -> volumes.write(copy));
             world.invariants().onRestore(operation.getNodeId(), name);
             later(() -> report(State.SUCCEEDED));

@@ -73,7 +73,7 @@ final class StateRestoreCheck {
         this.now = now;
     }
 
-    /** Tries a few of the states in which the run had volumes. */
+    /** Restores a few randomly chosen states that contain volumes. */
     static void run(SimulatedCluster world, Random random) {
         List<ClusterState> states = world.invariants().statesFrom(0).stream()
                 .filter(state -> state.volumes().size() > 0)
@@ -171,7 +171,7 @@ final class StateRestoreCheck {
         return commands;
     }
 
-    /** Does what the task's node would do next. */
+    /** Simulates the next status update from the task's node. */
     private void advance(Transaction transaction, Task task) {
         TaskState current = task.getStatus().getState();
         if (!isConnected(task.getNodeId())
@@ -240,7 +240,7 @@ final class StateRestoreCheck {
         });
     }
 
-    /** No administrator has released anything, so a volume that had data is used only where data is. */
+    /** No volume has been released, so a volume that had data may be used only on a node that has the data. */
     private void requireData(Task task, VolumeClaim claim) {
         VolumeRecord before = backup.volumes().get(claim.getName());
         if (before != null

@@ -89,14 +89,14 @@ public final class LogDisk {
         seats = null;
     }
 
-    /** Forgets the entries behind an index. */
+    /** Deletes the entries after an index. */
     void truncate(long index) {
         entries.subList((int) (index - base), entries.size()).clear();
         seats = null;
         synced = Math.min(synced, index);
     }
 
-    /** Forgets the entries up to an index, which a snapshot covers. */
+    /** Discards the entries up to an index, which a snapshot covers. */
     void compact(long index) {
         long term = termOf(index);
         entries.subList(0, (int) (index - base)).clear();
@@ -122,7 +122,7 @@ public final class LogDisk {
         truncate(Math.max(synced, base));
     }
 
-    /** Returns the newest quorum in the log, as managers follow it. */
+    /** Returns the latest membership in the log, which is the one in effect. */
     public List<QuorumMember> members() {
         List<QuorumMember> known = seats;
         if (known == null) {

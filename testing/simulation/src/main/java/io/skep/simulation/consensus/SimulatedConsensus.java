@@ -47,7 +47,7 @@ public final class SimulatedConsensus implements Consensus {
         long heardNanos;
         long round;
 
-        /** What it answers from, or null while it has not answered. */
+        /** The disk that the follower's responses refer to, or null before its first response. */
         @Nullable
         LogDisk disk;
 
@@ -116,7 +116,7 @@ public final class SimulatedConsensus implements Consensus {
         quorum.join(this);
     }
 
-    /** Begins a log of which this is the first manager. */
+    /** Initializes the log with this manager as its first member. */
     public void bootstrap() {
         disk.append(new Entry(0, null, List.of(new QuorumMember(selfId, address, true, disk))));
         disk.synced(1);
@@ -142,7 +142,7 @@ public final class SimulatedConsensus implements Consensus {
         return disk.term;
     }
 
-    /** Returns how many callers wait for something. */
+    /** Returns the number of pending requests. */
     public int waiting() {
         return proposals.size() + readings.size() + waitings.size() + changes.size();
     }
@@ -169,7 +169,7 @@ public final class SimulatedConsensus implements Consensus {
         leadership = next;
         notifyMemberListeners();
         quorum.trace().log("leader", host().name(), () -> next.toString());
-        // Told later, but in order: those who ask may know before those who are told.
+        // Listeners are notified later, in order, so a caller of leadership() may see the change first.
         quorum.time()
                 .afterNanos(
                         0, () -> process.run(() -> listeners.forEach(listener -> listener.leadershipChanged(next))));
@@ -224,7 +224,7 @@ public final class SimulatedConsensus implements Consensus {
         }
     }
 
-    /** Returns whether something holds for a majority of those with a vote. */
+    /** Returns whether a majority of the voters satisfies the predicate. */
     static boolean isMajority(List<QuorumMember> seats, Predicate<QuorumMember> holds) {
         int voters = 0;
         int found = 0;
@@ -237,7 +237,7 @@ public final class SimulatedConsensus implements Consensus {
         return found > voters / 2;
     }
 
-    /** Returns the last entry that a manager has on the disk which has the vote. */
+    /** Returns a member's last synced index, or 0 unless it still has the disk with which it became a voter. */
     private long synced(QuorumMember seat) {
         if (seat.nodeId().equals(selfId)) {
             return disk.synced();
@@ -246,7 +246,7 @@ public final class SimulatedConsensus implements Consensus {
         return known != null && known.disk == seat.disk() ? known.match : 0;
     }
 
-    /** Returns the last round in which a manager took this one for its leader. */
+    /** Returns the last heartbeat round that a member acknowledged. */
     private long confirmedRound(QuorumMember seat) {
         if (seat.nodeId().equals(selfId)) {
             return round;
@@ -283,7 +283,7 @@ public final class SimulatedConsensus implements Consensus {
                 replicate(seat.nodeId());
             }
         }
-        // Those that were taken out shall hear of it.
+        // Removed members must learn of their removal.
         retired.keySet().forEach(this::replicate);
     }
 
@@ -301,14 +301,14 @@ public final class SimulatedConsensus implements Consensus {
         long next = Math.min(known.next, disk.last() + 1);
         long previous = next - 1;
         long previousTerm = disk.termOf(previous);
-        // One that was taken out hears of it once that is committed: if it had the entry before the others, and the
-        // leader lost it, it would stand in their way and could not lead itself.
+        // A removed member receives the removal only once it is committed. If it had the entry earlier and the leader
+        // lost it, that member would block elections without being electable itself.
         long last = retired.containsKey(to) ? Math.max(commit, previous) : disk.last();
         List<Entry> entries = disk.from(next, (int) Math.min(ENTRIES_PER_MESSAGE_MAX, last - previous));
         quorum.send(this, to, target -> target.append(selfId, term, previous, previousTerm, entries, upTo, thisRound));
     }
 
-    /** Makes one change of the quorum at a time. Learners that have nearly everything get a vote. */
+    /** Runs one membership change at a time, and promotes learners that have caught up. */
     private void advanceMembership() {
         if (leads && isMembershipCommitted()) {
             Runnable next = wanted.poll();
@@ -442,7 +442,7 @@ public final class SimulatedConsensus implements Consensus {
         unanswered.forEach(change -> change.completeExceptionally(notLeader()));
     }
 
-    /** The connection with a manager ended, which says at once that it is not heard from. */
+    /** Marks a manager as unreachable immediately, because its connection has closed. */
     void disconnected(String nodeId) {
         Progress known = progress.get(nodeId);
         if (leads && known != null) {
@@ -498,13 +498,13 @@ public final class SimulatedConsensus implements Consensus {
             if (disk.term == term) {
                 reply(leader, match, true, match, ofRound);
             } else {
-                // The sender was just deposed. If it leads again, this is no answer to a message of its new term.
+                // The sender was just deposed. If re-elected, it must not count this as a response in its new term.
                 reply(leader, 0, false, 0, 0);
             }
         });
     }
 
-    /** Takes the sender for the leader, unless there is a newer one. */
+    /** Accepts the sender as leader; returns false if its term is stale. */
     private boolean follow(String leader, long term) {
         if (term < disk.term) {
             reply(leader, 0, false, 0, 0);
@@ -644,7 +644,7 @@ public final class SimulatedConsensus implements Consensus {
         }
     }
 
-    /** The state is frozen now and written later, beside what is applied in the meantime. */
+    /** Captures the state now and writes it later, while further entries are applied. */
     private void takeSnapshot() {
         snapshotting = true;
         long index = applied;
@@ -679,7 +679,7 @@ public final class SimulatedConsensus implements Consensus {
         }
     }
 
-    // What managers ask
+    // Requests
 
     @Override
     public CompletableFuture<Long> propose(long term, ByteString entry) {
@@ -729,7 +729,7 @@ public final class SimulatedConsensus implements Consensus {
         } else {
             Waiting waiting = new Waiting(index, answer);
             waitings.add(waiting);
-            // The entry may never come here, to a manager that was taken out.
+            // A removed manager may never receive the entry.
             var _ = answer.whenComplete((done, givenUp) -> waitings.remove(waiting));
         }
     }
@@ -747,7 +747,7 @@ public final class SimulatedConsensus implements Consensus {
     }
 
     private void answerReadings() {
-        // Before an entry of its own term is committed, a leader does not know what is.
+        // A leader does not know the commit index until an entry of its own term is committed.
         if (!leads || commit < termStartIndex || readings.isEmpty()) {
             return;
         }
@@ -811,7 +811,7 @@ public final class SimulatedConsensus implements Consensus {
             retired.remove(nodeId);
             QuorumMember known = findMember(disk.members(), nodeId);
             if (known == null) {
-                // One that comes back begins with an empty log: what it once had does not count.
+                // A rejoining member starts with an empty log, so its earlier progress is discarded.
                 progress.put(nodeId, new Progress(1, quorum.time().nanos()));
             }
             appendMembership(with(
@@ -821,7 +821,7 @@ public final class SimulatedConsensus implements Consensus {
         });
     }
 
-    /** Lets a change of the quorum begin when none before it is under way. */
+    /** Queues a membership change, which starts once the earlier ones have finished. */
     private CompletableFuture<Void> queueMembershipChange(String name, Runnable change) {
         CompletableFuture<Void> known = changes.get(name);
         if (known != null) {
@@ -888,7 +888,7 @@ public final class SimulatedConsensus implements Consensus {
         return new NotLeaderException("not the leader");
     }
 
-    /** Ends this life; with the power, what was not synchronised is lost. */
+    /** Stops this instance. A power loss also discards unsynced entries. */
     public void crash(boolean power) {
         quorum.leave(this);
         leads = false;

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedQuorum {
     /** The points at which a leader can be deposed. */
     public enum Moment {
-        /** An entry was appended by the leader, and is on nobody's disk. */
+        /** The leader has appended an entry that no manager has synced yet. */
         PROPOSED,
-        /** A follower has the entry on its disk, and the leader has not heard of it. */
+        /** A follower has synced the entry, but the leader has not received the acknowledgement. */
         REPLICATED,
         /** The leader knows that an entry is committed, and has not applied it. */
         COMMITTED,
@@ -114,7 +114,7 @@ public final class SimulatedQuorum {
         return found;
     }
 
-    /** Carries a message between managers, if it gets through. */
+    /** Sends a message between managers. It may be lost or duplicated. */
     void send(SimulatedConsensus from, String to, Consumer<SimulatedConsensus> message) {
         SimulatedConsensus target = live.get(to);
         if (target == null || !network.isReachable(from.host(), target.host())) {
@@ -144,7 +144,7 @@ public final class SimulatedQuorum {
         }
     }
 
-    /** Somebody takes an entry for committed. */
+    /** Checks an entry that a manager considers committed against the global history, and records it if it is new. */
     void committed(String who, long index, LogDisk.Entry entry) {
         int at = (int) index - 1;
         CommittedEntry now = new CommittedEntry(entry.term(), entry.data() == null ? entry.seats() : entry.data());
@@ -188,7 +188,7 @@ public final class SimulatedQuorum {
         }
     }
 
-    /** Elects another leader although there is one. */
+    /** Forces the election of a different leader. */
     public void depose() {
         SimulatedConsensus old = leader();
         elect(candidate -> candidate != old);
@@ -282,7 +282,7 @@ public final class SimulatedQuorum {
         return true;
     }
 
-    /** Returns a majority that would vote for the candidate, or nobody when there is none. */
+    /** Returns a majority that would vote for the candidate, or an empty list if there is none. */
     private List<SimulatedConsensus> voters(SimulatedConsensus candidate) {
         if (candidate.process().isStopped()) {
             return List.of();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The gRPC frames on a simulated connection. */
 final class Rpc {
-    /** So many messages may be on their way, or wait for the reader, before a stream is not ready for more. */
+    /** The flow control window: a stream is not ready while this many messages are in flight or unread. */
     static final int WINDOW_MESSAGES = 4;
 
     private Rpc() {}
@@ -34,19 +34,19 @@ final class Rpc {
 
     record Close(int stream, Status status, Metadata trailers) implements RpcFrame {}
 
-    /** Returns what arrives of metadata: a copy, so that nobody shares it. */
+    /** Copies metadata, so that sender and receiver do not share it. */
     static Metadata copy(Metadata metadata) {
         Metadata copied = new Metadata();
         copied.merge(metadata);
         return copied;
     }
 
-    /** Returns the status as it arrives: without what cannot travel. */
+    /** Strips the cause, which gRPC does not transmit. */
     static Status withoutCause(Status status) {
         return status.withCause(null);
     }
 
-    /** Returns a message as it arrives; messages cannot be changed, so only some runs write and read them. */
+    /** Serializes and parses a message if a marshaller is given. Messages are immutable, so only some runs do this. */
     static <T> Object roundTrip(MethodDescriptor.@Nullable Marshaller<T> marshaller, T message) {
         if (marshaller == null) {
             return message;

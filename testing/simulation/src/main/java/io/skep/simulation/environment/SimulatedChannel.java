@@ -157,7 +157,7 @@ public final class SimulatedChannel extends ManagedChannel implements SimulatedC
         private @Nullable Status ending;
         private Metadata trailers = new Metadata();
         private VirtualTime.@Nullable Event deadline;
-        /** A call ends with the call of a server within which it was begun. */
+        /** A call started within a server call is cancelled with that call's context. */
         private final Context context = Context.current();
 
         private final Context.CancellationListener cancellation =
@@ -240,7 +240,7 @@ public final class SimulatedChannel extends ManagedChannel implements SimulatedC
         @Override
         public void request(int count) {
             requested += count;
-            // Even that nothing more comes is told in an event of its own.
+            // The end of the stream is also delivered in a separate event.
             if (!arrived.isEmpty() || ending != null) {
                 dispatch(this::deliver);
             }
@@ -258,7 +258,7 @@ public final class SimulatedChannel extends ManagedChannel implements SimulatedC
             }
         }
 
-        /** Ends the call at this side. */
+        /** Closes the client side of the call. */
         private void over(Status status, Metadata trailing) {
             if (closed) {
                 return;

@@ -25,9 +25,9 @@ public final class SimulatedConnection {
     public enum Keepalive {
         /** Application-level pings every two seconds. */
         PINGS(2_000_000_000L, 4_000_000_000L),
-        /** Its kernel sends probes that the other kernel answers, every second; it gives up soon. */
+        /** TCP keepalive probes every second, with a short timeout. */
         PROBES(4_500_000_000L, 5_500_000_000L),
-        /** As probes, but it gives up late. */
+        /** TCP keepalive probes with a long timeout. */
         PATIENT_PROBES(15_000_000_000L, 16_000_000_000L);
 
         final long patienceNanosMin;
@@ -49,7 +49,7 @@ public final class SimulatedConnection {
     /** Changes whenever the path between the ends works again. */
     int generation;
 
-    /** Since when the kernels at both ends hear nothing of each other, or -1 while they do. */
+    /** The time since which keepalive probes have gone unanswered, or -1 while they are answered. */
     private long silentSinceNanos = -1;
 
     SimulatedConnection(SimulatedNetwork network, SimulatedProcess client, SimulatedProcess server) {
@@ -66,13 +66,13 @@ public final class SimulatedConnection {
         return !client.open && !server.open;
     }
 
-    /** Returns whether a sign of life could pass both ways now, from kernel to kernel. */
+    /** Returns whether packets can currently pass in both directions. */
     private boolean isPassable() {
         return network.isReachable(client.process.host(), server.process.host())
                 && network.isReachable(server.process.host(), client.process.host());
     }
 
-    /** Returns whether an end would get the sign of life that it waits for. */
+    /** Returns whether an end's keepalive would be answered. */
     boolean works(End end) {
         return isPassable()
                 && (end.watch != Keepalive.PINGS || (end.answers() && other(end).answers()));
@@ -85,7 +85,7 @@ public final class SimulatedConnection {
         }
     }
 
-    /** The next probe after the path may work again. Where the other end is gone, its host says so. */
+    /** Simulates the first keepalive probe after the path may have recovered. A half-open connection is reset. */
     void probe() {
         if (silentSinceNanos >= 0 && isPassable()) {
             silentSinceNanos = -1;
@@ -95,7 +95,7 @@ public final class SimulatedConnection {
         }
     }
 
-    /** Sends what waited, if the link carries it. */
+    /** Sends the stalled frames if the link is up. */
     void resume() {
         client.resume();
         server.resume();
@@ -111,16 +111,16 @@ public final class SimulatedConnection {
 
         private long closedNanos;
 
-        /** What was sent and has not arrived, in order. */
+        /** The frames in flight, in order. */
         private final ArrayDeque<Frame> underWay = new ArrayDeque<>();
 
         private Receiver receiver = NOBODY;
         private boolean open = true;
 
-        /** True since something could not pass, until the link works again. */
+        /** True from a failed delivery until the link recovers. */
         private boolean stalled;
 
-        /** How many frames will arrive at a time that is known. */
+        /** The number of frames whose arrival is scheduled. */
         private int arrivals;
 
         private long lastArrivalNanos;
@@ -180,7 +180,7 @@ public final class SimulatedConnection {
             }
         }
 
-        /** Lets every frame that is under way arrive at some time, unless the link carries nothing. */
+        /** Schedules the arrival of every frame in flight, unless the link is stalled. */
         private void travel() {
             while (!stalled && arrivals < underWay.size()) {
                 lastArrivalNanos = Math.max(
@@ -190,7 +190,7 @@ public final class SimulatedConnection {
             }
         }
 
-        /** Something arrives: whatever was sent first. */
+        /** Delivers the oldest frame in flight. */
         private void arrive() {
             arrivals--;
             if (stalled || !network.isReachable(process.host(), peer().host())) {
@@ -203,7 +203,7 @@ public final class SimulatedConnection {
             }
             End other = other(this);
             if (!other.open) {
-                // The host knows no such connection, and says so.
+                // The peer's kernel responds to an unknown connection with a reset.
                 reset();
                 return;
             }
@@ -221,7 +221,7 @@ public final class SimulatedConnection {
             }
         }
 
-        /** Tells this end that the other one knows nothing of the connection, if the link carries that. */
+        /** Delivers a TCP reset from the peer to this end, if the link is up. */
         private void reset() {
             network.time().afterNanos(network.latencyNanos(peer().host(), process.host()), () -> {
                 if (network.isReachable(peer().host(), process.host())) {
@@ -245,7 +245,7 @@ public final class SimulatedConnection {
             }
         }
 
-        /** Ends it at this end, as after a time without a sign of life, and says why here only. */
+        /** Fails this end without notifying the peer, as after a keepalive timeout. */
         void breakNow(Status reason) {
             if (open) {
                 forget();
@@ -279,7 +279,7 @@ public final class SimulatedConnection {
 
         @Override
         public void broken(Status reason) {
-            // Nobody is there to hear of it.
+            // There is no receiver to notify.
         }
     };
 }

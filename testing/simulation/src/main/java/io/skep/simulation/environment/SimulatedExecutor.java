@@ -38,7 +38,7 @@ public final class SimulatedExecutor extends AbstractExecutorService implements 
         return new SimulatedExecutor(process, random);
     }
 
-    /** Returns how many tasks are planned for later. */
+    /** Returns the number of pending delayed tasks. */
     public int timers() {
         return timers;
     }
@@ -89,7 +89,7 @@ public final class SimulatedExecutor extends AbstractExecutorService implements 
         Timer(Runnable command, long delayNanos) {
             super(
                     () -> {
-                        // What it throws must be seen: a future would keep it to itself.
+                        // The process reports exceptions, which the future would swallow.
                         process.run(command);
                     },
                     null);

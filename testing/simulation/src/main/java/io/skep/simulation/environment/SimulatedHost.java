@@ -12,13 +12,13 @@ public final class SimulatedHost {
     /** How far its wall clock is ahead of true time. */
     public long wallOffsetNanos;
 
-    /** What its monotonic clock showed when the simulation began. */
+    /** The value of its monotonic clock at the start of the simulation. */
     final long bootNanos;
 
     /** False while it has no power. */
     public boolean up = true;
 
-    /** What each write to its disk takes longer than usual. */
+    /** The extra latency of each disk write. */
     public long diskDelayNanos;
 
     /** True while its container runtime runs no operation and reports no exit. */

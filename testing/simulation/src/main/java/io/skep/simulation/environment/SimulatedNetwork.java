@@ -56,7 +56,7 @@ public final class SimulatedNetwork {
         hosts.put(host.address(), host);
     }
 
-    /** Returns whether the link carries anything that way. */
+    /** Returns whether packets can pass in this direction. */
     public boolean isReachable(SimulatedHost from, SimulatedHost to) {
         return from.up && to.up && (from == to || dead.isEmpty() || !dead.contains(new Link(from, to)));
     }
@@ -72,12 +72,12 @@ public final class SimulatedNetwork {
         return latency + slowNanos(from, to);
     }
 
-    /** Returns by how much a link is slower than usual. */
+    /** Returns the extra latency of a link. */
     public long slowNanos(SimulatedHost from, SimulatedHost to) {
         return slow.isEmpty() ? 0 : slow.getOrDefault(new Link(from, to), 0L);
     }
 
-    /** Lets a link carry nothing more that way. */
+    /** Cuts a link in one direction. */
     public void cut(SimulatedHost from, SimulatedHost to) {
         if (from != to && dead.add(new Link(from, to))) {
             scheduleKeepaliveTimeouts();
@@ -90,7 +90,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Makes all links good. */
+    /** Restores all cut and slowed links. */
     public void healAll() {
         dead.clear();
         slow.clear();
@@ -101,7 +101,7 @@ public final class SimulatedNetwork {
         slow.put(new Link(from, to), nanos);
     }
 
-    /** Lets all connections whose path is broken be noticed as such, each end in its own time. */
+    /** Schedules an independent keepalive timeout for each end of every connection whose path is broken. */
     public void scheduleKeepaliveTimeouts() {
         for (SimulatedConnection connection : connections) {
             connection.listen(random.nextLong(PROBE_NANOS));
@@ -144,9 +144,7 @@ public final class SimulatedNetwork {
         return connections.size();
     }
 
-    /**
-     * Breaks one of the connections between two hosts; what is on its way is lost, and the ends notice it by and by.
-     */
+    /** Resets one connection between two hosts. Frames in flight are lost, and each end notices after a delay. */
     public void breakOne(SimulatedHost one, SimulatedHost other) {
         for (SimulatedConnection connection : connections) {
             SimulatedHost client = connection.client.process().host();

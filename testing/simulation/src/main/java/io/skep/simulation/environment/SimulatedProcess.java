@@ -53,19 +53,19 @@ public final class SimulatedProcess implements InstantSource {
         return connections;
     }
 
-    /** Ends it without warning. */
+    /** Kills the process, like SIGKILL. */
     public void kill() {
         alive = false;
         backlog.clear();
         host.processes.remove(this);
     }
 
-    /** Lets it stand still. */
+    /** Pauses the process, like SIGSTOP. */
     public void stop() {
         stopped = true;
     }
 
-    /** Lets it go on with all that waited. */
+    /** Resumes the process and runs the tasks that were queued while it was paused. */
     public void resume() {
         stopped = false;
         List<Runnable> waited = new ArrayList<>(backlog);
@@ -94,7 +94,7 @@ public final class SimulatedProcess implements InstantSource {
         return time.instant().plusNanos(host.wallOffsetNanos);
     }
 
-    /** Returns its time that only grows. */
+    /** Returns its monotonic clock. */
     public Deadline.Ticker ticker() {
         return ticker;
     }

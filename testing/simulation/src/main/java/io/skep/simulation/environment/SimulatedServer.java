@@ -36,7 +36,7 @@ public final class SimulatedServer implements SimulatedNetwork.Acceptor {
     /**
      * Creates a server.
      *
-     * @param observer is shown each message that is sent, and to whom
+     * @param observer receives each sent message with the attributes of its recipient
      */
     public SimulatedServer(
             SimulatedNetwork network,
@@ -55,7 +55,6 @@ public final class SimulatedServer implements SimulatedNetwork.Acceptor {
         }
     }
 
-    /** Returns how many calls are under way. */
     public int openCalls() {
         return openCalls;
     }
@@ -72,7 +71,7 @@ public final class SimulatedServer implements SimulatedNetwork.Acceptor {
                 end, caller.toBuilder().set(RpcCaller.ATTRIBUTE, linked).build()));
     }
 
-    /** Returns what a manager knows of a connection; nothing when it comes from the same machine. */
+    /** Returns the liveness of a connection, or null if the peer is on the same host. */
     private static @Nullable ConnectionLiveness linkOf(SimulatedConnection.End end) {
         return end.peer().host() == end.process().host() ? null : end;
     }

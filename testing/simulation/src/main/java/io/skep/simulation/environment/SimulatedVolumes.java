@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * that it contains.
  */
 public final class SimulatedVolumes {
-    /** Starts the names of shared volumes, whose only copy all nodes see. */
+    /** The name prefix of shared volumes, which have one copy that all nodes see. */
     public static final String SHARED_PREFIX = "shared";
 
     public static final String FILE_SYSTEM_ID = "pool";
@@ -35,7 +35,7 @@ public final class SimulatedVolumes {
     /** By volume name, then by node ID. */
     private final Map<String, Map<String, Copy>> copies = new TreeMap<>();
 
-    /** For each write, by its number, the one that the copy contained before. Write 0 stands for an empty volume. */
+    /** The preceding write on the same copy, indexed by write number. Write 0 represents an empty volume. */
     private final List<Long> predecessors = new ArrayList<>(List.of(0L));
 
     /** The data that the source of each attempt of a move has sent, by volume name. */
@@ -44,7 +44,7 @@ public final class SimulatedVolumes {
     /** The data that each restore has put in place, by job ID. */
     public final Map<String, Long> restores = new HashMap<>();
 
-    /** The IDs of the tasks that have not confirmed that they no longer write, by shared volume. */
+    /** By shared volume, the IDs of the writer tasks that have not confirmed their exit. */
     private final Map<String, Set<String>> writerMarks = new HashMap<>();
 
     /** The ID of the restore that may replace the data, by shared volume. A new writer cancels it. */
@@ -98,7 +98,7 @@ public final class SimulatedVolumes {
         return copy.lastWrite;
     }
 
-    /** Returns whether the data that ends with one write contains another. */
+    /** Returns whether {@code write} is {@code lastWrite} or one of its predecessors. */
     public boolean contains(long lastWrite, long write) {
         long current = lastWrite;
         while (current > write) {

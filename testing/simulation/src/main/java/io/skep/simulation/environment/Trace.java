@@ -19,7 +19,7 @@ public final class Trace {
         return out != null;
     }
 
-    /** Notes one event; the text is only made when somebody reads it. */
+    /** Logs one event. The text is computed only if tracing is enabled. */
     public void log(String kind, String where, Supplier<String> text) {
         Consumer<String> reader = out;
         if (reader != null) {

@@ -71,7 +71,7 @@ public final class VirtualTime {
         return event;
     }
 
-    /** Lets the next event happen; returns false when there is none before the end. */
+    /** Runs the next event; returns false if none is due by {@code endNanos}. */
     public boolean step(long endNanos) {
         while (true) {
             Event earliest = queue.peek();
@@ -95,7 +95,6 @@ public final class VirtualTime {
         }
     }
 
-    /** Makes something part of the fingerprint. */
     public void addToFingerprint(long value) {
         long mixed = (fingerprint ^ value) * 0xBF58476D1CE4E5B9L;
         fingerprint = mixed ^ (mixed >>> 31);
@@ -105,7 +104,7 @@ public final class VirtualTime {
         return fingerprint;
     }
 
-    /** Returns how many events happened. */
+    /** Returns the number of events that have run. */
     public long eventCount() {
         return happened;
     }

@@ -32,7 +32,7 @@ public final class AddressRules {
     private static final String RULE = "valid allocation";
     private static final int IPV4_BITS = 32;
 
-    /** A subnet, and the range of it from which addresses are given. */
+    /** A subnet and its allocation range. */
     private record Subnet(int first, int size, int rangeFirst, int rangeSize, int gateway) {
         static Subnet of(IPAMConfig config) {
             String range = config.getRange().isEmpty() ? config.getSubnet() : config.getRange();
@@ -144,8 +144,8 @@ public final class AddressRules {
     // Running containers
 
     /**
-     * A container begins, with the addresses that its node was told. Others may have them when the task was given up:
-     * its node was removed, or silent for long, and does not know yet.
+     * Checks that the addresses of a starting container are unused. Abandoned tasks are exempt: their node was removed
+     * or unreachable for long, and does not know yet that their addresses were released.
      */
     void starts(Task task, Set<String> outOfSight) {
         if (outOfSight.contains(task.getId())) {
@@ -174,9 +174,9 @@ public final class AddressRules {
         return all;
     }
 
-    // At rest
+    // After convergence
 
-    /** Returns what is not as the service asks for, or null. */
+    /** Describes how the allocations differ from the service's spec, or returns null. */
     public static @Nullable String missing(ClusterState state, Service service, List<Task> running) {
         String name = service.getSpec().getAnnotations().getName();
         Endpoint endpoint = service.getEndpoint();
@@ -239,7 +239,7 @@ public final class AddressRules {
         return null;
     }
 
-    /** Returns whether all addresses of a network are given away. */
+    /** Returns whether all addresses of a network are allocated. */
     static boolean isFull(Network network, Set<String> taken) {
         long size = network.getIpam().getConfigsList().stream()
                 .mapToLong(config -> Subnet.of(config).capacity())

@@ -159,7 +159,7 @@ public final class AllocationRules {
         }
     }
 
-    /** What its tasks still have a service may get back, when an update is undone. */
+    /** A reverted update may give a service back the allocations that its tasks still hold. */
     private void checkEndpoint(CommittedChange change, Service earlier, Service service) {
         List<Endpoint> ofTasks = change.before().tasksOfService(service.getId()).stream()
                 .filter(task -> !TaskPredicates.isTerminal(task))
@@ -230,7 +230,7 @@ public final class AllocationRules {
         }
     }
 
-    /** Returns the networks that tasks ask for, with the ingress network if they publish ports there. */
+    /** Returns the networks that a task needs, including the ingress network if it publishes ingress ports. */
     static Set<String> networks(ClusterState state, TaskSpec task, EndpointSpec endpoint) {
         Set<String> asked = new HashSet<>();
         task.getNetworksList().forEach(each -> asked.add(each.getTarget()));
@@ -253,7 +253,7 @@ public final class AllocationRules {
                                 && !service.getEndpoint().getPortsList().contains(port));
     }
 
-    /** Returns what a service lacks at rest for no reason, or null. */
+    /** Describes an allocation that a service lacks without reason after convergence, or returns null. */
     public static @Nullable String missing(ClusterState state, Service service, Set<String> taken) {
         EndpointSpec spec = service.getSpec().getEndpoint();
         Set<String> has = new HashSet<>();
@@ -268,7 +268,7 @@ public final class AllocationRules {
                         + ", or has the wrong ports";
     }
 
-    /** Returns a network that has no subnet at rest although there is one for it, or null. */
+    /** Describes a network that lacks a subnet after convergence although one is free, or returns null. */
     public static @Nullable String missing(ClusterState state) {
         List<String> used = state.networks().values().stream()
                 .flatMap(network -> network.getIpam().getConfigsList().stream())

@@ -37,18 +37,18 @@ public final class CallerRules {
         this.verdict = verdict;
     }
 
-    /** Somebody sends a command. */
+    /** Records a command that a client sends. */
     public void onRequest(Command command) {
         if (command.hasCaller() || command.hasUpdateAccess()) {
             asked.put(command.getRequestId(), command);
         }
     }
 
-    /** An entry became part of the history. */
+    /** Checks the authorization of the commands in a committed entry. */
     void committed(LogEntry entry, Commit commit) {
         Access access = CallerPermissions.access(commit.before());
         for (LogTransaction transaction : entry.getTransactionsList()) {
-            // In the order in which the leader carried them out: rules may have held between two of them only.
+            // In execution order, because a rule may have applied only between two commands of the entry.
             for (RequestOutcome outcome : transaction.getOutcomesList()) {
                 Command command = asked.get(outcome.getRequestId());
                 if (command == null) {
@@ -148,7 +148,7 @@ public final class CallerRules {
         return annotations.getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
     }
 
-    /** What was made in the same entry is there only after it. */
+    /** Searches both states, because an object created by this entry exists only in the later one. */
     private static <T extends Message> String stack(
             Commit commit, Kind<T> kind, String id, Function<T, Annotations> annotations) {
         for (ClusterState state : new ClusterState[] {commit.before(), commit.after()}) {

@@ -11,7 +11,7 @@ import java.util.Set;
 public final class ClockRules {
     private static final String RULE = "cluster time";
 
-    /** More than the jumps that all clocks of a run make together. */
+    /** Exceeds the sum of all clock jumps in a run. */
     private static final Duration AHEAD_MAX = Duration.ofDays(30);
 
     private final ViolationRecorder verdict;
@@ -28,7 +28,7 @@ public final class ClockRules {
         hostsAhead.add(host);
     }
 
-    /** The only manager cannot know that the clock with which it starts is wrong. */
+    /** A single manager cannot detect that its clock is wrong at startup. */
     public void onOnlyManagerStart(Instant clock) {
         uncontradicted |= isAhead(clock);
     }

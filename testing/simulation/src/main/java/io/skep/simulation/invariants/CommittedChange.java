@@ -65,13 +65,13 @@ record CommittedChange(
         return new CommittedChange(commit.before(), commit.after(), at, term, tasks);
     }
 
-    /** Shows each service that is concerned, as it is now, with its tasks that changed. */
+    /** Visits the new version of each affected service, with its changed tasks. */
     void forEachService(BiConsumer<Service, List<OfTask>> visitor) {
         tasks.forEach((id, changed) ->
                 visitor.accept(Objects.requireNonNull(after.services().get(id)), changed));
     }
 
-    /** Returns a service as it was before, or as it is if it is new. */
+    /** Returns the previous version of a service, or the given one if it is new. */
     Service earlier(Service service) {
         return Objects.requireNonNullElse(before.services().get(service.getId()), service);
     }

@@ -50,7 +50,7 @@ public final class HandoverRules {
         return task.getHandover().getReason() == Handover.Reason.REBALANCE;
     }
 
-    /** Returns whether a task rightly runs on a drained node. */
+    /** Returns whether a task may keep running on a drained node while it waits for its replacement. */
     static boolean awaitsReplacement(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
         return task.getHandover().getReason() == Handover.Reason.DRAIN
@@ -191,7 +191,7 @@ public final class HandoverRules {
         }
     }
 
-    /** Describes a move that would even out a service that is at rest and that nothing ties to its nodes. */
+    /** Describes a move that would balance a stable service whose tasks are freely movable, or returns null. */
     private static @Nullable String missedMove(ClusterState state, Service service) {
         List<Task> live = state.tasksOfService(service.getId()).stream()
                 .filter(TaskPredicates::isLive)
@@ -233,7 +233,7 @@ public final class HandoverRules {
         return null;
     }
 
-    /** A move leaves a node the resources of a global task that waits for it. */
+    /** A move must not take the resources that a pending global task needs on that node. */
     private static boolean isReservedForPendingTask(ClusterState state, Node node) {
         return state.tasksOfNode(node.getId()).stream()
                 .anyMatch(task -> task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE
@@ -254,7 +254,7 @@ public final class HandoverRules {
         }
     }
 
-    /** Returns what is unfinished at rest, or null. */
+    /** Describes a rebalance or move that prevents convergence, or returns null. */
     public @Nullable String missing(ClusterState state) {
         Cluster cluster = Objects.requireNonNull(state.cluster());
         if (cluster.getRebalance().getState() == Rebalance.State.RUNNING

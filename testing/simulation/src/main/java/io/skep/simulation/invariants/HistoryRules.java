@@ -53,7 +53,7 @@ public final class HistoryRules {
                 .filter(task -> task.getDesiredState() != TaskState.REMOVE
                         && change.before().tasks().get(task.getId()) != null)
                 .toList();
-        // Otherwise the task goes with its slot, or is a replacement that a job does not need any more.
+        // Otherwise the task is removed with its slot, or is a replacement that a job no longer needs.
         boolean trimmed = !stay.isEmpty()
                 && removed.getDesiredState() != TaskState.REMOVE
                 && removed.getDesiredState() != TaskState.READY;
@@ -81,7 +81,7 @@ public final class HistoryRules {
         return null;
     }
 
-    /** Returns whether a task has ended and tells neither that a job's work is done nor how many restarts are left. */
+    /** Returns whether a terminated task is needed neither to record a job's completion nor to count restarts. */
     private static boolean isPlainHistory(Service service, Task task) {
         boolean done = TaskPredicates.isJob(service)
                 && TaskPredicates.is(task, TaskState.COMPLETE)
@@ -90,7 +90,7 @@ public final class HistoryRules {
         return TaskPredicates.isTerminal(task) && !done && !counted;
     }
 
-    /** Returns what is kept too long at rest, or null. */
+    /** Describes task history that should have been removed by convergence, or returns null. */
     public static @Nullable String missing(ClusterState state, Service service) {
         long limit = ScheduleRules.isScheduled(service) ? -1 : limit(state, service);
         for (List<Task> slot : TaskPredicates.slots(state, service).values()) {
@@ -98,7 +98,7 @@ public final class HistoryRules {
                     .map(TaskPredicates::createdAt)
                     .max(Comparator.naturalOrder())
                     .orElseThrow();
-            // The newest may tell that an update failed, and one more that the slot must not be restarted.
+            // The newest task may record a failed update, and one more that the slot must not be restarted.
             long spare = slot.stream()
                             .filter(task -> isPlainHistory(service, task)
                                     && TaskPredicates.createdAt(task).isBefore(newest))

@@ -156,7 +156,7 @@ public final class Invariants {
         return callers;
     }
 
-    /** Returns all addresses and published ports that belong to somebody. */
+    /** Returns all allocated addresses and published ports. */
     public Set<String> taken() {
         return owners.keySet();
     }
@@ -166,7 +166,7 @@ public final class Invariants {
         return state;
     }
 
-    /** Returns all states that there were from a version on. */
+    /** Returns all recorded states from a version on. */
     public List<ClusterState> statesFrom(long version) {
         return states.entrySet().stream()
                 .filter(each -> each.getKey() >= version)
@@ -237,7 +237,7 @@ public final class Invariants {
         });
     }
 
-    /** A manager took over a whole state. */
+    /** Checks a state that a manager restored from a snapshot. */
     void restored(String manager, ClusterState restored) {
         ClusterState known = states.get(restored.version());
         if (known == null && restored.version() > 0) {
@@ -249,7 +249,7 @@ public final class Invariants {
         }
     }
 
-    /** Fails unless a manager's state is the one that the history has under its version. */
+    /** Checks that a manager's state equals the recorded state of the same version. */
     public void requireInHistory(String manager, ClusterState found) {
         ClusterState known = found.version() == 0 ? ClusterState.empty() : states.get(found.version());
         if (known == null) {
@@ -266,7 +266,7 @@ public final class Invariants {
         checkIndexes(manager, found);
     }
 
-    /** The tasks by service and by node are those of the table. */
+    /** Checks the task indexes by service and by node against the task table. */
     private void checkIndexes(String manager, ClusterState found) {
         Map<String, Set<Task>> byService = new HashMap<>();
         Map<String, Set<Task>> byNode = new HashMap<>();
@@ -303,8 +303,8 @@ public final class Invariants {
     }
 
     /**
-     * Says what a step made of the state. The leader hears of each change within the step, others only of what came of
-     * them: so the order and the number of events do not count.
+     * Hashes the net effect of a commit. It ignores the order and number of events, because the leader sees every
+     * change within a step while followers see only the result.
      */
     private static long digest(Commit commit) {
         long digest = commit.after().version();
@@ -336,12 +336,12 @@ public final class Invariants {
 
     // Callers
 
-    /** Returns what a read that begins now must see. */
+    /** Returns the minimum version that a read starting now must see. */
     public long versionSeen() {
         return versionSeen;
     }
 
-    /** A caller was told that its command is done. */
+    /** Checks and records the version of an acknowledged command. */
     public void acknowledged(String manager, long version, long localVersion) {
         if (localVersion < version) {
             throw verdict.violation(
@@ -350,7 +350,7 @@ public final class Invariants {
         versionSeen = Math.max(versionSeen, version);
     }
 
-    /** A read ended. */
+    /** Checks and records the version of a completed read. */
     public void read(String manager, long mustSee, long version) {
         if (version < mustSee) {
             throw verdict.violation(
@@ -452,7 +452,7 @@ public final class Invariants {
                             + after.getDesiredState());
         }
         if (before.getDesiredState() == TaskState.READY && isWanted(after) && hasStopWaitExpired(after)) {
-            // A replacement waits a minute at most for those before it to stop, as the clock of the leader has it.
+            // A replacement waits at most one minute, by the leader's clock, for its predecessors to stop.
             for (Task other : state.tasksOfService(after.getServiceId())) {
                 if (!isWanted(other) && slotOf(other).equals(slotOf(after))) {
                     abandoned.add(other.getId());
@@ -462,7 +462,7 @@ public final class Invariants {
         boolean decided = after.getStatus().getState() == TaskState.ORPHANED
                 || after.getStatus().getMessage().equals(TaskPredicates.ENFORCED);
         if (decided && after.getStatus().getStateValue() != before.getStatus().getStateValue()) {
-            // The leader gave it up, as Docker does, and replaces it without waiting for its node.
+            // The leader abandoned the task, as Docker does, and replaces it without waiting for its node.
             abandoned.add(after.getId());
         }
         boolean moved = !before.getNodeId().isEmpty() && !before.getNodeId().equals(after.getNodeId());
@@ -520,7 +520,7 @@ public final class Invariants {
         if (object == null) {
             return;
         }
-        // Within a transaction an object may change several times: only what came of it counts.
+        // An object may change several times in a transaction; only its final version counts.
         Message last = lastOf(event);
         if (last == null) {
             return;
@@ -575,7 +575,7 @@ public final class Invariants {
 
     private void addresses(NetworkAttachment attachment, boolean wanted, List<String> all) {
         Network network = attachment.getNetwork();
-        // What is about to stop holds no network back from being removed.
+        // A task that is about to stop does not prevent the removal of its network.
         if (!wanted && state.networks().get(network.getId()) == null) {
             return;
         }
@@ -642,7 +642,7 @@ public final class Invariants {
         return orders.get(serviceId) == UpdateOrder.START_FIRST ? 2 : 1;
     }
 
-    /** Where the new one starts first, nobody waits for those that are to go. */
+    /** With start-first updates, nothing waits for stopping tasks, so they do not count. */
     private boolean counts(Task task) {
         return isWanted(task) || orders.get(task.getServiceId()) != UpdateOrder.START_FIRST;
     }
@@ -719,7 +719,7 @@ public final class Invariants {
 
     // Nodes
 
-    /** A manager tells a node what to run. */
+    /** Checks the assignments that a manager sends to a node. */
     public void onAssignments(String manager, ClusterState known, String nodeId, AssignmentsMessage message) {
         for (AssignmentChange change : message.getChangesList()) {
             if (change.getAction() != AssignmentChange.AssignmentAction.UPDATE) {
@@ -758,12 +758,12 @@ public final class Invariants {
         throw verdict.violation(SECRETS, manager + " sent " + dependency + " to " + nodeId + ", where no task uses it");
     }
 
-    /** Returns whether the leader has given a task up, so that its node may do with it what it will. */
+    /** Returns whether the leader has abandoned a task, which exempts its behaviour on the node from checks. */
     public boolean isAbandoned(String taskId) {
         return abandoned.contains(taskId);
     }
 
-    /** Returns the secrets and configs that a task uses, but for those that were removed since. */
+    /** Returns the secrets and configs that a task uses and that still exist. */
     public Set<String> needed(Task task) {
         Set<String> found = used(task);
         found.removeIf(id -> state.secrets().get(id) == null && state.configs().get(id) == null);
@@ -825,8 +825,8 @@ public final class Invariants {
     }
 
     /**
-     * A task cannot start for want of a secret or config. As in Docker, one may be removed as soon as no service names
-     * it, whatever tasks of an older version of the service are about to do.
+     * Checks a task that cannot start because a secret or config is missing. As in Docker, these may be removed once no
+     * service references them, even if tasks of an older service version still need them.
      */
     public void onMissingDependency(String nodeId, Task task, String dependency) {
         if (needed(task).contains(dependency) && !isReportedEnded(task.getId())) {
@@ -836,8 +836,8 @@ public final class Invariants {
     }
 
     /**
-     * Returns whether the state has the end of a task. A node that keeps no state starts it again if it reported the
-     * end before its restart, and that report is committed only afterwards.
+     * Returns whether a task is terminal or removed in the cluster state. A stateless agent starts such a task again if
+     * it reported the exit before a restart, and that report is committed only afterwards.
      */
     private boolean isReportedEnded(String taskId) {
         Task known = state.tasks().get(taskId);
@@ -858,7 +858,7 @@ public final class Invariants {
         volumes.onRestore(state, nodeId, volume);
     }
 
-    /** Returns whether a task rightly waits on its node, because an operator adopted a copy that no longer exists. */
+    /** Returns whether a task is expected to wait, because an operator adopted a copy that no longer exists. */
     public boolean awaitsMissingVolume(Task task) {
         return task.getStatus().getErr().contains("is missing on this node") && volumes.lacksAdoptedCopy(state, task);
     }

@@ -26,14 +26,14 @@ public final class PendingTaskCheck {
     /**
      * Creates a check of one state.
      *
-     * @param taken all addresses and published ports that belong to somebody
+     * @param taken all allocated addresses and published ports
      */
     public PendingTaskCheck(ClusterState state, Set<String> taken) {
         this.state = state;
         this.taken = taken;
     }
 
-    /** Returns why a task waits for no good reason, or null when it has one. */
+    /** Describes the problem if a task is pending without a valid reason; otherwise returns null. */
     @Nullable
     public String missing(Service service, Task task) {
         if (task.getStatus().getState() == TaskState.NEW) {
@@ -57,7 +57,7 @@ public final class PendingTaskCheck {
         return null;
     }
 
-    /** The task may be of before an update that does not come to it, and asks for the networks of then. */
+    /** Uses the task's own networks, because it may predate an update that never reaches it. */
     private boolean lacksAddress(Service service, Task task) {
         List<String> asked = task.getSpec().getNetworksList().stream()
                 .map(NetworkAttachmentConfig::getTarget)
@@ -72,7 +72,7 @@ public final class PendingTaskCheck {
         return networkIsGone || AllocationRules.mayWait(state, service, taken);
     }
 
-    /** Returns whether a node has all that a task asks for. */
+    /** Returns whether a node meets all requirements of a task. */
     static boolean canRun(ClusterState state, Node node, Task task) {
         if (node.getStatus().getState() != NodeStatus.State.READY
                 || node.getSpec().getAvailability() != Availability.ACTIVE

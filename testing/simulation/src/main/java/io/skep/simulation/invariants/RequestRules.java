@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks that each command is executed exactly once and as requested, and that its outcome is remembered. */
 public final class RequestRules {
-    /** How many answers every manager must remember. */
+    /** The number of command results that every manager must cache. */
     public static final int REMEMBERED = 4096;
 
     private static final String RULE = "exactly-once requests";
@@ -52,7 +52,7 @@ public final class RequestRules {
     private final Map<String, RecordedOutcome> byId = new HashMap<>();
     private final List<RecordedOutcome> inOrder = new ArrayList<>();
 
-    /** Requests that were carried out so long ago that a repetition may count as a new one. */
+    /** Requests executed so long ago that a retry may be treated as a new request. */
     private final Set<String> forgotten = new HashSet<>();
 
     RequestRules(ViolationRecorder verdict) {
@@ -212,7 +212,7 @@ public final class RequestRules {
                 && !is.getSpecVersion().equals(was.getSpecVersion());
     }
 
-    /** Fails unless a manager's state has the last answers up to its version, and not many more. */
+    /** Checks that a manager's state caches the latest command results up to its version, and evicts old ones. */
     void requireRemembered(String manager, ClusterState state) {
         int end = inOrder.size();
         while (end > 0 && inOrder.get(end - 1).version() > state.version()) {
@@ -231,7 +231,7 @@ public final class RequestRules {
         }
     }
 
-    /** A caller was told that its command is done. */
+    /** Checks a success response against the committed history. */
     public void acknowledged(String manager, String requestId, CommittedResult executed) {
         RecordedOutcome known = byId.get(requestId);
         if (known == null) {
@@ -256,7 +256,7 @@ public final class RequestRules {
         }
     }
 
-    /** Operators send only well-formed commands, so a refusal must be about another object. */
+    /** Clients send only well-formed commands, so a rejection must be caused by another object. */
     public void requireReason(String requestId, CommandException refusal) {
         Command command = asked.get(requestId);
         boolean malformed = refusal.code() == CommandException.Code.UNIMPLEMENTED
@@ -270,7 +270,7 @@ public final class RequestRules {
         }
     }
 
-    /** A caller was told that its command is refused. */
+    /** Checks that a rejected request was not executed. */
     public void refused(String manager, String requestId) {
         RecordedOutcome known = byId.get(requestId);
         if (known != null && !forgotten.contains(requestId)) {

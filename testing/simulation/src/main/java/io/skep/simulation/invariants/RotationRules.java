@@ -207,7 +207,7 @@ public final class RotationRules {
         }
     }
 
-    /** Returns what is unfinished at rest, or null. */
+    /** Describes a rotation or old version that prevents convergence, or returns null. */
     public static @Nullable String missing(ClusterState state) {
         for (Item item : items(state).values()) {
             if (isRolling(item)) {

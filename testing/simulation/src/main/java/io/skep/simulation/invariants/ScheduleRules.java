@@ -136,7 +136,7 @@ public final class ScheduleRules {
         }
     }
 
-    /** A time that is marked as handled has fired, waits, or met a run in progress. */
+    /** A time marked as handled must have fired, be queued, or have been skipped because a run was in progress. */
     private void checkNoneLost(ScheduleStatus before, Service job, List<Long> times) {
         ScheduleStatus after = job.getSchedule();
         for (TimeRange range : after.getHandledList()) {
@@ -216,9 +216,9 @@ public final class ScheduleRules {
     }
 
     /**
-     * Returns what a scheduled job lacks at rest, or null.
+     * Describes why a scheduled job has not converged, or returns null.
      *
-     * @param pending whether one of its tasks rightly waits
+     * @param pending whether one of its tasks is pending for a valid reason
      */
     public static @Nullable String missing(ClusterState state, Service job, boolean pending) {
         String name = TaskPredicates.name(job);

@@ -157,7 +157,7 @@ public final class SlotRules {
     }
 
     private void checkDelay(CommittedChange change, Service service, boolean isNew, Task task) {
-        // Of two tasks that one step makes, a new leader cannot tell which followed the one that ended.
+        // If one step creates two tasks, a new leader cannot tell which one replaces the terminated task.
         if (isNew
                 && !change.rolledBack(service)
                 && change.earlier(service).getSpec().equals(service.getSpec())) {
@@ -232,7 +232,7 @@ public final class SlotRules {
         return slots;
     }
 
-    /** Returns what the slots of a service lack at rest, or null. */
+    /** Describes why the slots of a service have not converged, or returns null. */
     @Nullable
     public String missing(ClusterState state, Service service) {
         if (ScheduleRules.isIdle(service)) {
@@ -266,7 +266,7 @@ public final class SlotRules {
         return null;
     }
 
-    /** Returns whether the restart policy may allow no task after this one. */
+    /** Returns whether the restart policy may forbid replacing this task. */
     private boolean isLast(Service service, Task task) {
         RestartPolicy policy = task.getSpec().getRestart();
         RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;

@@ -20,7 +20,7 @@ final class SpreadRules {
 
     private final ViolationRecorder verdict;
 
-    /** Services of which a task has failed: the scheduler may avoid its node then. */
+    /** The services with a failed task, whose node the scheduler may avoid. */
     private final Set<String> failing = new HashSet<>();
 
     SpreadRules(ViolationRecorder verdict) {

@@ -31,7 +31,7 @@ public final class StartOrderRules {
         this.verdict = verdict;
     }
 
-    /** All nodes lost their power, and with it the containers of these tasks. */
+    /** Records the tasks whose containers were killed by a cluster-wide power loss. */
     public void onPowerCut(Set<String> taskIds, long term) {
         taskIds.forEach(id -> killed.putIfAbsent(id, term));
     }

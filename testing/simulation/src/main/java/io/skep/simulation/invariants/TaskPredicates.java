@@ -35,7 +35,7 @@ public final class TaskPredicates {
         return task.getStatus().getStateValue() > TaskState.RUNNING_VALUE;
     }
 
-    /** Returns whether a task runs or is on its way there. */
+    /** Returns whether a task is meant to run and has not terminated. */
     public static boolean isLive(@Nullable Task task) {
         return task != null && isWanted(task) && !isTerminal(task);
     }
@@ -85,7 +85,7 @@ public final class TaskPredicates {
         return slots;
     }
 
-    /** Returns all tasks in the slot of one. */
+    /** Returns all tasks in the same slot as this task. */
     static List<Task> inSlot(ClusterState state, Service service, Task task) {
         return state.tasksOfService(service.getId()).stream()
                 .filter(other -> isGlobal(service)
@@ -109,9 +109,7 @@ public final class TaskPredicates {
         return node != null && placement.getConstraintsList().stream().allMatch(each -> matches(each, node));
     }
 
-    /**
-     * Returns whether a task differs from what its service asks for; a placement that its node meets does not count.
-     */
+    /** Returns whether a task differs from its service's spec, ignoring placement changes that its node satisfies. */
     public static boolean isOutdated(ClusterState state, Service service, Task task) {
         TaskSpec wanted = service.getSpec().getTask();
         TaskSpec has = task.getSpec();
@@ -144,7 +142,7 @@ public final class TaskPredicates {
         return service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob();
     }
 
-    /** Returns whether a node is one that the constraint asks for; understands those that are used here. */
+    /** Returns whether a node satisfies a constraint. Supports only the constraints that the workload uses. */
     static boolean matches(String constraint, Node node) {
         boolean equal = constraint.contains("==");
         String[] parts = constraint.split("[=!]=", 2);
@@ -157,14 +155,14 @@ public final class TaskPredicates {
         return actual.equalsIgnoreCase(parts[1]) == equal;
     }
 
-    /** Returns whether a global service may begin a task on a node. */
+    /** Returns whether a global service may start a task on a node. */
     public static boolean fits(Node node, Service service) {
         return node.getStatus().getState() == NodeStatus.State.READY
                 && node.getSpec().getAvailability() == Availability.ACTIVE
                 && fits(node, service.getSpec().getTask().getPlacement());
     }
 
-    /** Returns whether a node is one of those that a task asks for. */
+    /** Returns whether a node satisfies the constraints and platforms of a placement. */
     static boolean fits(Node node, Placement placement) {
         var platform = node.getDescription().getPlatform();
         return placement.getConstraintsList().stream().allMatch(each -> matches(each, node))

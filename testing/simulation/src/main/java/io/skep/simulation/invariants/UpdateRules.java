@@ -22,7 +22,7 @@ final class UpdateRules {
     private static final String RULE = "update policy";
     private static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
 
-    /** More than any cluster of the simulation has. */
+    /** Exceeds the size of any simulated cluster. */
     private static final int NODES_MAX = 16;
 
     /** A task that an update created to replace a live one. */
@@ -119,10 +119,7 @@ final class UpdateRules {
         return asked.isZero() ? MONITOR_DEFAULT : asked;
     }
 
-    /**
-     * Tells the work of the updater from restarts, which follow when a task of the slot ends or loses its node or
-     * volume.
-     */
+    /** Distinguishes an update from a restart, which follows when a task terminates or loses its node or volume. */
     private static boolean replacesLiveTask(CommittedChange change, Service service, Task made) {
         if (!TaskPredicates.isLive(made) || !made.getSpecVersion().equals(service.getSpecVersion())) {
             return false;

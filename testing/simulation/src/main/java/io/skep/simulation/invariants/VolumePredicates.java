@@ -11,7 +11,7 @@ import io.skep.wire.VolumeRecord;
 import java.util.List;
 import java.util.Objects;
 
-/** Says how volumes restrict a task. It reads specs and records itself, so that it shares no bug with the leader. */
+/** Predicates on how volumes restrict a task, written independently so that they share no bug with the leader. */
 public final class VolumePredicates {
     private VolumePredicates() {}
 
@@ -45,7 +45,7 @@ public final class VolumePredicates {
                 .toList();
     }
 
-    /** Returns whether the cluster has decided which copy of a volume counts, or that none does. */
+    /** Returns whether the cluster has decided which copy of a volume, if any, is authoritative. */
     static boolean isPinned(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
         return volume != null && !(volume.getAmbiguous() && volume.getNodeId().isEmpty());

@@ -129,7 +129,7 @@ final class VolumeRules {
         }
     }
 
-    /** A restore on the owner replaces the data that was asked for, even if the node fails before it can report. */
+    /** A restore on the owner intentionally replaces the data, even if the node fails before it can report. */
     void onRestore(ClusterState state, String nodeId, String name) {
         VolumeRecord volume = state.volumes().get(name);
         History history = histories.get(name);
@@ -214,7 +214,7 @@ final class VolumeRules {
         }
     }
 
-    /** Returns whether an operator chose a copy for a task that was deleted while the request was under way. */
+    /** Returns whether an operator adopted a copy of a task's volume that was deleted during the request. */
     boolean lacksAdoptedCopy(ClusterState state, Task task) {
         return VolumePredicates.records(state, task).stream()
                 .anyMatch(volume -> adoptedGenerations.getOrDefault(volume.getName(), 0L) == volume.getGeneration()

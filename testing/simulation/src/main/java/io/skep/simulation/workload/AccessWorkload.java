@@ -26,7 +26,7 @@ public final class AccessWorkload {
 
     private AccessWorkload() {}
 
-    /** Returns the next change of the rules: they are made to hold first, and seldom not to. */
+    /** Returns a random access control change. It enables access control first, and rarely disables it. */
     public static UpdateAccess change(Access access, Random random) {
         if (!access.getEnabled() || random.nextInt(12) == 0) {
             return UpdateAccess.newBuilder().setEnabled(!access.getEnabled()).build();
@@ -45,7 +45,7 @@ public final class AccessWorkload {
         return UpdateAccess.newBuilder().setGrant(rule).build();
     }
 
-    /** Makes a command that of somebody; what they make is of a stack. */
+    /** Sets a random caller on a command, and puts any object that it creates in a random stack. */
     public static void sign(Command.Builder command, Random random) {
         command.setCaller(SpecGenerator.pickOne(ALL, random));
         String stack = SpecGenerator.pickOne(STACKS, random);
@@ -57,7 +57,7 @@ public final class AccessWorkload {
             case CREATE_CONFIG ->
                 put(stack, command.getCreateConfigBuilder().getSpecBuilder().getAnnotationsBuilder());
             default -> {
-                // It is about something that is there, or nothing for a stack.
+                // The command concerns an existing object, or one that belongs to no stack.
             }
         }
     }

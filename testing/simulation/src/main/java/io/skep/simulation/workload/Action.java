@@ -39,7 +39,7 @@ public record Action(long atNanos, Kind kind, long seed) {
         REPEAT_REQUEST(2),
         /** At most once in a run: see {@link WorkloadMix#flood}. */
         FLOOD(0),
-        /** Comes with its own share of some runs: see {@link Plan}. */
+        /** Added separately to some runs: see {@link Plan}. */
         CHANGE_RULES(0),
         KILL(3, true),
         POWER_OFF(4, true),

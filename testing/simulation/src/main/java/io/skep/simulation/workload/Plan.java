@@ -42,7 +42,7 @@ public record Plan(
     private static final long JOB_RUNNING_NANOS = 500_000_000;
     private static final long OPENING_STEP_NANOS = 50_000_000;
 
-    /** How soon one action of a burst follows another: within a commit, within the start of a task, within a delay. */
+    /** The gaps between the actions of a burst, on the scale of a commit, a task start and a delay. */
     private static final long[] BURST_NANOS = {3_000_000, 300_000_000, 2_000_000_000};
 
     private static final int[] MANAGERS = {1, 3, 3, 3, 3, 5};
@@ -176,7 +176,7 @@ public record Plan(
         return varied ? new WorkloadMix(seed) : WorkloadMix.UNIFORM;
     }
 
-    /** Returns whether nodes tell each other of networks: not in every run, as it takes time. */
+    /** Returns whether this run simulates gossip. Only some do, because it is slow. */
     public boolean gossips() {
         return Math.floorMod(seed, GOSSIP_ONE_IN) == 0;
     }

@@ -205,7 +205,7 @@ public final class SpecGenerator {
         return spec.build();
     }
 
-    /** Returns a service that takes much of what a cluster has little of: addresses, published ports and memory. */
+    /** Returns a service that competes for scarce resources: addresses, published ports and memory. */
     public ServiceSpec demandingService(ClusterState state, Random random) {
         ServiceSpec.Builder spec = service(state, random).toBuilder();
         publish(spec, random);
@@ -214,7 +214,7 @@ public final class SpecGenerator {
         return spec.build();
     }
 
-    /** Returns a job whose parts may fail for good, or be tried again a few times. */
+    /** Returns a job whose tasks may fail permanently or be retried a few times. */
     public ServiceSpec job(ClusterState state, Random random) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder()
                 .setAnnotations(named("job"))
@@ -241,7 +241,7 @@ public final class SpecGenerator {
         return spec.build();
     }
 
-    /** Changes what a service takes of the cluster. */
+    /** Changes the ports, networks or reservations of a service. */
     public static void changeRequirements(ServiceSpec.Builder spec, ClusterState state, Random random) {
         switch (random.nextInt(4)) {
             case 0, 1 -> publish(spec, random);
@@ -280,7 +280,7 @@ public final class SpecGenerator {
         task.getResourcesBuilder().getReservationsBuilder().setMemoryBytes(random.nextInt(4) * GIBIBYTE);
     }
 
-    /** Returns the networks that users made. */
+    /** Returns the user-defined networks. */
     public static List<Network> userNetworks(ClusterState state) {
         return sorted(state, Kind.NETWORK).stream()
                 .filter(network -> network.getSpec().getAnnotations().getName().startsWith("net"))

@@ -87,7 +87,7 @@ public final class SpecVariations {
         }
     }
 
-    /** Changes one thing of a service; some of these must replace its tasks, and some must not. */
+    /** Changes one setting of a service. Some changes must replace its tasks, and others must not. */
     public void change(ServiceSpec.Builder spec, Random random) {
         switch (random.nextInt(7)) {
             case 0 -> setUpdatePolicies(spec, random);
@@ -113,7 +113,7 @@ public final class SpecVariations {
         spec.getTaskBuilder().setRestart(policy);
     }
 
-    /** The order stays: the rule about the tasks of a slot takes it for fixed. */
+    /** Keeps the update order, which the slot exclusivity invariant assumes to be constant. */
     private static void setUpdatePolicies(ServiceSpec.Builder spec, Random random) {
         if (spec.hasUpdate()) {
             setPolicy(spec.getUpdateBuilder(), random);

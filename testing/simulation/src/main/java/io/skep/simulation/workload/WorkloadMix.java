@@ -45,7 +45,7 @@ import java.util.SplittableRandom;
  * node feature absent, rare or common.
  */
 public final class WorkloadMix {
-    /** The one distribution of plans that are not varied; their traces stay as they were recorded. */
+    /** The fixed distribution for plans that are not varied, which keeps their recorded traces unchanged. */
     static final WorkloadMix UNIFORM = new WorkloadMix();
 
     /** The dominant actions of a run; the first one also opens the run. */
@@ -105,7 +105,7 @@ public final class WorkloadMix {
     /** Whether the cluster has few subnets, with few addresses. */
     public final boolean smallPools;
 
-    /** Whether more requests are made than the cluster remembers. */
+    /** Whether the run overflows the command result cache. */
     final boolean flood;
 
     /** Whether the run ends with the loss of machines: see {@code NodeLossCheck}. */
@@ -163,7 +163,7 @@ public final class WorkloadMix {
         }
     }
 
-    /** Returns what a run begins with, so that there is something to operate on. */
+    /** Returns the first actions of a run, which create objects for later actions to operate on. */
     List<Action.Kind> opening() {
         Action.Kind first = focus.kinds.getFirst();
         return List.of(CREATE_NETWORK, CREATE_SECRET, first, first);

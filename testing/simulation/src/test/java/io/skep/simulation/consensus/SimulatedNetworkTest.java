@@ -165,7 +165,7 @@ class SimulatedNetworkTest {
         pass(20 * SECOND);
         assertThat(atClient.reason).isEqualTo("keepalive failed");
         assertThat(atClient.brokenNanos - cut).isBetween(2 * SECOND, 4 * SECOND);
-        // The way to the server works, so it learns from the client that the connection is over, or gives up itself.
+        // The link to the server works, so the server either learns of the close from the client or times out.
         assertThat(atServer.reason).isNotEmpty();
         assertThat(atServer.brokenNanos - cut)
                 .isLessThanOrEqualTo(SimulatedConnection.Keepalive.PATIENT_PROBES.patienceNanosMax);

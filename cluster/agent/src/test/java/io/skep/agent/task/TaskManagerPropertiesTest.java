@@ -44,22 +44,22 @@ class TaskManagerPropertiesTest {
 
     @Property(tries = 400, seed = "1")
     void statesAreMonotonicAndTasksTerminate(@ForAll("events") List<Event> events, @ForAll long seed) {
-        TestNode house = new TestNode(seed);
-        house.containers.faults(BAD);
-        events.forEach(house::happen);
-        house.containers.faults(FakeContainers.Faults.NONE);
-        house.endsWhenThatIsWished();
-        house.leavesNothing();
+        TestNode node = new TestNode(seed);
+        node.containers.faults(BAD);
+        events.forEach(node::happen);
+        node.containers.faults(FakeContainers.Faults.NONE);
+        node.endsWhenThatIsWished();
+        node.leavesNothing();
     }
 
     /** A restarted agent waits for a task that is stored as RUNNING, and never starts it again. */
     @Property(tries = 200, seed = "1")
     void aRunningTaskIsNotStartedAgain(@ForAll("events") List<Event> events, @ForAll long seed) {
-        TestNode house = new TestNode(seed);
+        TestNode node = new TestNode(seed);
         for (Event event : events) {
-            house.happen(event);
+            node.happen(event);
             if (event.what() == EventKind.RESTART) {
-                assertThat(house.containers.containers().values()).allMatch(each -> each.starts() <= 1);
+                assertThat(node.containers.containers().values()).allMatch(each -> each.starts() <= 1);
             }
         }
     }

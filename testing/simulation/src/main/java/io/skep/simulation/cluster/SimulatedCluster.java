@@ -186,9 +186,9 @@ public final class SimulatedCluster {
 
     @Nullable
     SimulatedNode nodeById(String nodeId) {
-        for (SimulatedNode board : nodes) {
-            if (nodeId.equals(board.nodeId)) {
-                return board;
+        for (SimulatedNode node : nodes) {
+            if (nodeId.equals(node.nodeId)) {
+                return node;
             }
         }
         return null;
@@ -197,8 +197,8 @@ public final class SimulatedCluster {
     /** Returns the managers that accept commands. */
     List<SimulatedNode.ManagerProcess> runningManagers() {
         List<SimulatedNode.ManagerProcess> found = new ArrayList<>();
-        for (SimulatedNode board : nodes) {
-            SimulatedNode.ManagerProcess manager = board.manager();
+        for (SimulatedNode node : nodes) {
+            SimulatedNode.ManagerProcess manager = node.manager();
             if (manager != null && manager.store.state().cluster() != null) {
                 found.add(manager);
             }
@@ -265,9 +265,9 @@ public final class SimulatedCluster {
                                 .setRole(NodeRole.MANAGER)
                                 .setStatus(IssuanceStatus.newBuilder().setState(IssuanceStatus.State.ISSUED))))
                 .build()));
-        for (SimulatedNode board : nodes.subList(1, nodes.size())) {
-            boolean manager = board.name().startsWith("m");
-            time.afterNanos(1_000_000_000L + random.nextInt(1_000_000_000), () -> join(board, manager));
+        for (SimulatedNode node : nodes.subList(1, nodes.size())) {
+            boolean manager = node.name().startsWith("m");
+            time.afterNanos(1_000_000_000L + random.nextInt(1_000_000_000), () -> join(node, manager));
         }
     }
 
@@ -291,15 +291,15 @@ public final class SimulatedCluster {
     }
 
     /** Joins a node to the cluster, retrying until it succeeds. */
-    private void join(SimulatedNode board, boolean asManager) {
-        if (board.nodeId != null) {
+    private void join(SimulatedNode node, boolean asManager) {
+        if (node.nodeId != null) {
             return;
         }
         List<SimulatedNode.ManagerProcess> managers = runningManagers();
-        int joins = board.joins;
+        int joins = node.joins;
         time.afterNanos(JOIN_RETRY_NANOS, () -> {
-            if (board.joins == joins && board.nodeId == null) {
-                join(board, asManager);
+            if (node.joins == joins && node.nodeId == null) {
+                join(node, asManager);
             }
         });
         if (managers.isEmpty()) {
@@ -311,7 +311,7 @@ public final class SimulatedCluster {
         if (cluster == null) {
             return;
         }
-        String id = board.name() + (joins == 0 ? "" : "-" + joins);
+        String id = node.name() + (joins == 0 ? "" : "-" + joins);
         var tokens = cluster.getRootCa().getJoinTokens();
         operators.execute(
                 manager,
@@ -325,17 +325,17 @@ public final class SimulatedCluster {
                         .build(),
                 "JOIN " + id,
                 () -> {
-                    if (board.nodeId == null && board.joins == joins) {
-                        board.joins++;
+                    if (node.nodeId == null && node.joins == joins) {
+                        node.joins++;
                         for (var member : manager.consensus.members()) {
-                            board.known.observe(
+                            node.known.observe(
                                     Peer.newBuilder()
                                             .setNodeId(member.nodeId())
                                             .setAddr(member.address())
                                             .build(),
                                     KNOWN_WEIGHT);
                         }
-                        board.joined(id, asManager);
+                        node.joined(id, asManager);
                     }
                 });
     }
@@ -346,11 +346,11 @@ public final class SimulatedCluster {
         if (action.kind().isFault()) {
             faults.perform(action);
         } else if (action.kind() == Action.Kind.JOIN_NODE) {
-            for (SimulatedNode board : nodes) {
-                if (isRemoved(board) && !board.isDown()) {
-                    trace.log("joins", board.name(), () -> "after it was removed");
-                    board.leave();
-                    join(board, false);
+            for (SimulatedNode node : nodes) {
+                if (isRemoved(node) && !node.isDown()) {
+                    trace.log("joins", node.name(), () -> "after it was removed");
+                    node.leave();
+                    join(node, false);
                     return;
                 }
             }
@@ -359,9 +359,9 @@ public final class SimulatedCluster {
         }
     }
 
-    private boolean isRemoved(SimulatedNode board) {
+    private boolean isRemoved(SimulatedNode node) {
         var cluster = invariants.state().cluster();
-        return board.nodeId != null && cluster != null && cluster.containsBlacklistedCertificates(board.nodeId);
+        return node.nodeId != null && cluster != null && cluster.containsBlacklistedCertificates(node.nodeId);
     }
 
     /** Heals all faults; one worker may be lost permanently. */
@@ -371,22 +371,23 @@ public final class SimulatedCluster {
         quorum.stopFaults();
         network.healAll();
         boolean losesOne = random.nextInt(3) == 0;
-        for (SimulatedNode board : nodes) {
-            board.host.diskDelayNanos = 0;
-            board.host.reportsUntilLoss = 0;
-            board.resumeRuntime();
-            board.resume();
-            Node node = board.nodeId == null ? null : invariants.state().nodes().get(board.nodeId);
+        for (SimulatedNode node : nodes) {
+            node.host.diskDelayNanos = 0;
+            node.host.reportsUntilLoss = 0;
+            node.resumeRuntime();
+            node.resume();
+            Node stored =
+                    node.nodeId == null ? null : invariants.state().nodes().get(node.nodeId);
             if (losesOne
-                    && node != null
-                    && node.getSpec().getDesiredRole() == NodeRole.WORKER
-                    && !board.hasManagerCertificate()) {
+                    && stored != null
+                    && stored.getSpec().getDesiredRole() == NodeRole.WORKER
+                    && !node.hasManagerCertificate()) {
                 losesOne = false;
-                trace.log("fault", board.name(), () -> "lost permanently");
-                board.crash(true);
-                board.lost = true;
+                trace.log("fault", node.name(), () -> "lost permanently");
+                node.crash(true);
+                node.lost = true;
             }
-            board.restart();
+            node.restart();
         }
     }
 
@@ -437,7 +438,7 @@ public final class SimulatedCluster {
 
     /** Ends some runs with a scenario whose outcome can be judged only in a converged cluster. */
     private void probe() {
-        if (mix.farewell) {
+        if (mix.checksNodeLoss) {
             new NodeLossCheck(this).check();
             return;
         }
@@ -466,11 +467,11 @@ public final class SimulatedCluster {
     }
 
     private void checkIdle() {
-        for (SimulatedNode board : nodes) {
-            SimulatedNode.ManagerProcess manager = board.manager();
+        for (SimulatedNode node : nodes) {
+            SimulatedNode.ManagerProcess manager = node.manager();
             if (manager != null && verdict.first() == null) {
-                invariants.requireInHistory(board.name(), manager.store.state());
-                new LeakCheck(this).check(board.name(), manager);
+                invariants.requireInHistory(node.name(), manager.store.state());
+                new LeakCheck(this).check(node.name(), manager);
             }
         }
         checkLeaderIdle();

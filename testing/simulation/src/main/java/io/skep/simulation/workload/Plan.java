@@ -61,10 +61,10 @@ public record Plan(
         long length = (20 + random.nextInt(60)) * 1_000_000_000L;
         int count = 20 + random.nextInt(80);
         WorkloadMix mix = new WorkloadMix(seed);
-        List<Action> deeds = new ArrayList<>();
+        List<Action> actions = new ArrayList<>();
         long at = BEGIN_NANOS;
         for (Action.Kind kind : mix.opening()) {
-            deeds.add(new Action(at, kind, random.nextLong()));
+            actions.add(new Action(at, kind, random.nextLong()));
             at += OPENING_STEP_NANOS;
         }
         for (int i = 0; i < count; i++) {
@@ -72,39 +72,39 @@ public record Plan(
                     ? Math.min(
                             at + random.nextLong(BURST_NANOS[random.nextInt(BURST_NANOS.length)]), BEGIN_NANOS + length)
                     : BEGIN_NANOS + random.nextLong(length);
-            deeds.add(new Action(at, mix.nextKind(random), random.nextLong()));
+            actions.add(new Action(at, mix.nextKind(random), random.nextLong()));
         }
         if (mix.flood) {
-            deeds.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.FLOOD, random.nextLong()));
+            actions.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.FLOOD, random.nextLong()));
         }
         if (Math.floorMod(seed, CALLERS_ONE_IN) == CALLERS_AT) {
-            addRules(deeds, seed, length);
+            addRules(actions, seed, length);
         }
         if (Math.floorMod(seed, VOLUMES_ONE_IN) == VOLUMES_AT) {
-            addVolumes(deeds, seed, length);
+            addVolumes(actions, seed, length);
         }
         // Only a task manager fences its writers.
         if (Math.floorMod(seed, SHARED_VOLUMES_ONE_IN) == SHARED_VOLUMES_AT && mix.taskManagers) {
-            addVolumes(deeds, seed, length);
-            addSharedVolumes(deeds, seed, length);
+            addVolumes(actions, seed, length);
+            addSharedVolumes(actions, seed, length);
         }
-        StartWorkload.addActions(deeds, seed, length);
+        StartWorkload.addActions(actions, seed, length);
         if (Math.floorMod(seed, 2) == 1) {
             ChangeWorkload.replaceActions(
-                    deeds, seed, deeds.stream().anyMatch(action -> action.kind() == Action.Kind.PIN_VOLUMES));
+                    actions, seed, actions.stream().anyMatch(action -> action.kind() == Action.Kind.PIN_VOLUMES));
         }
-        addSupplementaryFaults(deeds, mix, seed, length);
-        deeds.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
-        return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, deeds);
+        addSupplementaryFaults(actions, mix, seed, length);
+        actions.sort((a, b) -> Long.compare(a.atNanos(), b.atNanos()));
+        return new Plan(seed, managers, workers, heartbeat, snapshot, serialised, BEGIN_NANOS + length, true, actions);
     }
 
     /** Adds changes of access rules, from a separate random source so that the other actions stay the same. */
-    private static void addRules(List<Action> deeds, long seed, long length) {
+    private static void addRules(List<Action> actions, long seed, long length) {
         Random random = new Random(seed * 0x9E3779B97F4A7C15L + 2);
         int count = 10 + random.nextInt(30);
         for (int i = 0; i < count; i++) {
             long at = BEGIN_NANOS + (long) (random.nextDouble() * length);
-            deeds.add(new Action(at, Action.Kind.CHANGE_RULES, random.nextLong()));
+            actions.add(new Action(at, Action.Kind.CHANGE_RULES, random.nextLong()));
         }
     }
 
@@ -145,29 +145,29 @@ public record Plan(
         return actions.stream().anyMatch(action -> action.kind() == Action.Kind.LOSE_WRITER);
     }
 
-    private static void addSupplementaryFaults(List<Action> deeds, WorkloadMix mix, long seed, long length) {
+    private static void addSupplementaryFaults(List<Action> actions, WorkloadMix mix, long seed, long length) {
         SplittableRandom random = new SplittableRandom(~seed);
         for (int left = random.nextBoolean() ? random.nextInt(8) : 0; left > 0; left--) {
-            deeds.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.LOSE_REPORT, random.nextLong()));
+            actions.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.LOSE_REPORT, random.nextLong()));
         }
         if (random.nextInt(ROTATION_ONE_IN) == 0) {
-            deeds.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.ROTATE_KEYS, random.nextLong()));
+            actions.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.ROTATE_KEYS, random.nextLong()));
         }
         if (mix.focus == WorkloadMix.Focus.JOBS && random.nextBoolean()) {
-            for (Action action : List.copyOf(deeds)) {
+            for (Action action : List.copyOf(actions)) {
                 long at = action.atNanos() + JOB_RUNNING_NANOS;
                 boolean startsJob =
                         action.kind() == Action.Kind.CREATE_JOB || action.kind() == Action.Kind.RUN_JOB_AGAIN;
                 if (startsJob && at < BEGIN_NANOS + length && random.nextInt(3) == 0) {
-                    deeds.add(new Action(at, Action.Kind.ISOLATE_JOB, random.nextLong()));
+                    actions.add(new Action(at, Action.Kind.ISOLATE_JOB, random.nextLong()));
                 }
             }
         }
         for (int left = mix.taskManagers && random.nextInt(3) == 0 ? 1 + random.nextInt(3) : 0; left > 0; left--) {
-            deeds.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.HANG_RUNTIME, random.nextLong()));
+            actions.add(new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.HANG_RUNTIME, random.nextLong()));
         }
         for (int left = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 0; left > 0; left--) {
-            deeds.add(
+            actions.add(
                     new Action(BEGIN_NANOS + random.nextLong(length), Action.Kind.WRONG_NODE_CLOCK, random.nextLong()));
         }
     }
@@ -203,10 +203,10 @@ public record Plan(
     public static Plan parse(String text) {
         List<String> lines = text.lines().filter(line -> !line.startsWith("#")).toList();
         String[] first = lines.getFirst().split(" ", -1);
-        List<Action> deeds = new ArrayList<>();
+        List<Action> actions = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
             String[] parts = line.split(" ", -1);
-            deeds.add(new Action(Long.parseLong(parts[0]), Action.Kind.valueOf(parts[1]), Long.parseLong(parts[2])));
+            actions.add(new Action(Long.parseLong(parts[0]), Action.Kind.valueOf(parts[1]), Long.parseLong(parts[2])));
         }
         return new Plan(
                 Long.parseLong(first[0]),
@@ -217,7 +217,7 @@ public record Plan(
                 Boolean.parseBoolean(first[5]),
                 Long.parseLong(first[6]),
                 first.length > 7 && first[7].equals("varied"),
-                deeds);
+                actions);
     }
 
     public Plan with(List<Action> others) {

@@ -109,7 +109,7 @@ public final class WorkloadMix {
     final boolean flood;
 
     /** Whether the run ends with the loss of machines: see {@code NodeLossCheck}. */
-    public final boolean farewell;
+    public final boolean checksNodeLoss;
 
     private final Map<Action.Kind, Integer> weights = new EnumMap<>(Action.Kind.class);
     private final Map<Feature, Integer> percents = new EnumMap<>(Feature.class);
@@ -121,7 +121,7 @@ public final class WorkloadMix {
         files = false;
         smallPools = false;
         flood = false;
-        farewell = true;
+        checksNodeLoss = true;
     }
 
     WorkloadMix(long seed) {
@@ -131,7 +131,7 @@ public final class WorkloadMix {
         files = taskManagers && random.nextInt(focus == Focus.AGENTS ? 2 : 10) == 0;
         smallPools = random.nextInt(focus == Focus.ALLOCATION ? 2 : 8) == 0;
         flood = focus == Focus.REQUESTS && random.nextInt(4) == 0;
-        farewell = focus == Focus.NODES || random.nextInt(4) == 0;
+        checksNodeLoss = focus == Focus.NODES || random.nextInt(4) == 0;
         List<String> chosen = new ArrayList<>(List.of(SimulatedImages.GOOD));
         SimulatedImages.IMAGES.stream().filter(image -> random.nextBoolean()).forEach(chosen::add);
         images = List.copyOf(chosen);

@@ -42,7 +42,7 @@ public record BuildCacheFilter(List<String> filters, Instant before) {
         }
     }
 
-    /** Returns what is meant, the oldest first. */
+    /** Returns the matching entries, oldest first. */
     public List<CacheRecord> select(List<CacheRecord> all) {
         Predicate<CacheRecord> meant = filters.stream()
                 .filter(each -> !each.isEmpty())
@@ -56,7 +56,7 @@ public record BuildCacheFilter(List<String> filters, Instant before) {
                 .toList();
     }
 
-    /** Forgets what is meant until the cache is within the limits; returns what is gone. */
+    /** Removes matching entries until the cache is within the limits, and returns the removed entries. */
     public List<CacheRecord> prune(Engine engine, Limits limits) {
         return prune(engine, limits, _ -> true);
     }

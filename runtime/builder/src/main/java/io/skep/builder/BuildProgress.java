@@ -13,17 +13,16 @@ public interface BuildProgress {
     /** Reports the start of an instruction. Called only if steps run sequentially. */
     default void instructionStarted(int number, int count, String text) {}
 
-    /** A step begins. */
     void started(BuildStep step) throws InterruptedException;
 
-    /** A program writes something. */
+    /** Reports output of a step's process. */
     void output(BuildStep step, boolean error, byte[] bytes, int length) throws InterruptedException;
 
     /**
-     * A step is over.
+     * Reports the end of a step.
      *
-     * @param cached whether it had been done before
-     * @param failure why it failed, or null
+     * @param cached whether the result came from the build cache
+     * @param failure the error message, or null on success
      */
     void completed(BuildStep step, boolean cached, @Nullable String failure) throws InterruptedException;
 }

@@ -83,7 +83,7 @@ public final class Builder {
      * @param steps cache records of the steps that created a layer, for export
      */
     public record Result(Map<String, @Nullable Object> config, Tree files, List<ExternalCache.CacheRecord> steps) {
-        /** Returns it as an image whose manifest has these annotations. */
+        /** Returns the result as an image with the given manifest annotations. */
         public NewImage image(Map<String, String> annotations) {
             return new NewImage(config, files.layers(), annotations);
         }
@@ -92,7 +92,7 @@ public final class Builder {
             return BaseImage.platform(config);
         }
 
-        /** Returns one with the steps of all, for a cache that serves all of them. */
+        /** Merges the layers and cache records of several results, so that one exported cache covers them all. */
         public static Result merge(List<Result> all) {
             List<ContentDescriptor> layers = new ArrayList<>();
             List<String> diffIds = new ArrayList<>();
@@ -109,7 +109,7 @@ public final class Builder {
     /** The file system after a step, and its creation time. */
     private record StepResult(Tree tree, String created) {}
 
-    /** Grows when the same step makes other files than it did, so that no cache keeps the old ones alive. */
+    /** Part of every cache key. Increment it when a step's output changes, to invalidate cached results. */
     private static final int REVISION = 2;
 
     private final BuildWorkspace workspace;
@@ -120,7 +120,7 @@ public final class Builder {
     private final InstantSource clock;
     private final StepScheduler<StepResult> threads;
 
-    /** Held while a step is looked for and made, so that another one like it finds it. */
+    /** One lock per cache key, held during lookup and execution, so that an identical step gets a cache hit. */
     private final Map<String, ReentrantLock> locks = new ConcurrentHashMap<>();
 
     private final RemoteFetcher remote;
@@ -157,9 +157,9 @@ public final class Builder {
     }
 
     /**
-     * Does all steps.
+     * Runs all steps of a plan.
      *
-     * @throws BuildException when one fails
+     * @throws BuildException if a step fails
      */
     public Result build(BuildPlan plan) throws InterruptedException {
         exported = settings.exportsAllLayers() ? plan.steps() : plan.imageSteps();
@@ -167,7 +167,7 @@ public final class Builder {
             threads.runInBackground(this::fetchContext);
         }
         Tree files = threads.runAll(() -> runInOrder(plan), plan.result()).tree();
-        // In an order that is the same each time.
+        // Sorted, so that the result is deterministic.
         return new Result(
                 imageConfig(plan, files),
                 files,
@@ -176,7 +176,7 @@ public final class Builder {
                         .toList());
     }
 
-    /** Runs one instruction after the other, if the client shows the build as one text. */
+    /** Runs the instructions sequentially if the client shows progress as a single text stream. */
     private void runInOrder(BuildPlan plan) throws InterruptedException {
         if (progress.allowsParallelSteps()) {
             return;
@@ -191,12 +191,12 @@ public final class Builder {
         }
     }
 
-    /** The context travels while the steps before the first COPY are done. */
+    /** Prefetches the context while the steps before the first COPY run. */
     private void fetchContext() {
         try {
             var _ = context.directory();
         } catch (IOException e) {
-            // The step that needs it says so, with its lines.
+            // The step that needs the context reports the error, with its Dockerfile lines.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -207,7 +207,7 @@ public final class Builder {
         document.remove(ExternalCache.FIELD);
         List<Object> history =
                 new ArrayList<>(document.get("history") instanceof List<?> before ? List.copyOf(before) : List.of());
-        // Entries before the first new layer have its time, all others that of the last one.
+        // Entries before the first new layer take its timestamp; later ones take that of the latest layer so far.
         String created = plan.history().stream()
                 .map(BuildPlan.HistoryEntry::step)
                 .flatMap(step -> Optional.ofNullable(step).stream())
@@ -291,7 +291,7 @@ public final class Builder {
         }
     }
 
-    /** Takes what an earlier build made of the same, or makes it. */
+    /** Returns a step's cached result, or runs the step on a cache miss. */
     private StepResult runCached(BuildStep step, Tree parent, String keyData, LayerFactory change)
             throws InterruptedException {
         String dated = settings.sourceDateEpoch() == null ? keyData : keyData + "\0date\0" + settings.sourceDateEpoch();
@@ -415,7 +415,7 @@ public final class Builder {
         }
     }
 
-    /** Returns the files that are no layer. */
+    /** Returns the directory of a named context, or of the main context for null. */
     private Path directory(BuildStep.@Nullable NamedContext from) throws IOException, InterruptedException {
         if (from == null) {
             return context.directory();
@@ -522,7 +522,7 @@ public final class Builder {
                 .append(step.network());
         keyData.append('\0').append(step.script()).append('\0').append(step.hostname());
         for (BuildStep.Secret secret : step.secrets()) {
-            // Whether it is there and what it is makes no other step of it, as with BuildKit.
+            // As in BuildKit, a secret's presence and value are not part of the cache key.
             keyData.append("\0\0secret\0")
                     .append(secret.id())
                     .append('\0')
@@ -586,7 +586,7 @@ public final class Builder {
 
             @Override
             public void end() {
-                // The end of the program says it.
+                // The step completes when its process exits.
             }
         });
         if (ran.exitCode() != 0) {

@@ -72,8 +72,8 @@ public final class ClassicBuild {
     /**
      * Builds an image.
      *
-     * @throws EngineException when nothing can be built of what was sent
-     * @throws BuildException when a step fails
+     * @throws EngineException if the request or its context is invalid
+     * @throws BuildException if a step fails
      */
     public static void run(Engine engine, Request request, InputStream context, Consumer<ImageProgress> progress)
             throws InterruptedException {
@@ -129,7 +129,7 @@ public final class ClassicBuild {
                         request.credentials().apply(name),
                         false);
             } catch (IOException | EngineException e) {
-                // The steps of one that is here are known anyhow.
+                // No warning for a local image: its steps are already in the build cache.
                 if (!request.quiet() && !engine.images().queries().has(name)) {
                     print("[Warning] failed to import build cache from " + name + ": " + e.getMessage() + "\n");
                 }
@@ -202,7 +202,7 @@ public final class ClassicBuild {
 
         @Override
         public void started(BuildStep step) {
-            // Its instruction was listed.
+            // Already printed by instructionStarted.
         }
 
         @Override

@@ -26,9 +26,9 @@ public final class EngineImageResolver implements BaseImageResolver {
     private final Map<List<String>, BuildImages.Components> byName = new ConcurrentHashMap<>();
 
     /**
-     * Looks into a store of images.
+     * Creates a resolver for one build.
      *
-     * @param pull whether registries are asked even for what is here
+     * @param pull whether to check the registry even for images that exist locally
      * @param credentials returns the registry credentials for an image, in X-Registry-Auth format
      */
     public EngineImageResolver(
@@ -42,7 +42,7 @@ public final class EngineImageResolver implements BaseImageResolver {
     @Override
     public BaseImage resolve(String name, String platform) throws InterruptedException {
         try {
-            // Once, so that all stages begin with the same image.
+            // Resolve each name once, so that all stages use the same image.
             List<String> key = List.of(name, platform);
             BuildImages.Components parts = byName.get(key);
             if (parts == null) {
@@ -70,12 +70,12 @@ public final class EngineImageResolver implements BaseImageResolver {
         return images.builds().components(name, platform);
     }
 
-    /** Returns the digest of the manifest of an image, if it was found here. */
+    /** Returns an image's manifest digest, if this resolver resolved it. */
     public Optional<String> manifestDigest(BaseImage image) {
         return Optional.ofNullable(byId.get(image.id())).map(BuildImages.Components::manifestDigest);
     }
 
-    /** Returns the files of an image that was found. */
+    /** Returns the file system of a resolved image. */
     public BuildWorkspace.Tree tree(BaseImage image, BuildWorkspace bench) {
         BuildImages.Components parts = byId.get(image.id());
         if (parts == null) {

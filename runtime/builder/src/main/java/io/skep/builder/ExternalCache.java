@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * keys to its layers. A layer is fetched only on a cache hit.
  */
 public final class ExternalCache implements AutoCloseable {
-    /** What the list is called in the configuration of an image. */
+    /** The image configuration field that lists the cache records. */
     static final String FIELD = "io.skep.build.steps";
 
     private static final Logger LOG = LoggerFactory.getLogger(ExternalCache.class);
@@ -56,7 +56,7 @@ public final class ExternalCache implements AutoCloseable {
     }
 
     /**
-     * Takes in the steps of an image in a registry; returns how many there are.
+     * Imports the cache records of a registry image, and returns their number.
      *
      * @param insecure whether the registry may lack TLS or a trusted certificate
      */
@@ -70,7 +70,7 @@ public final class ExternalCache implements AutoCloseable {
                 (workspace, layer, diffId, on) -> workspace.fetch(image, layer, diffId, on));
     }
 
-    /** Takes in the steps that the configuration of an image lists; returns how many there are. */
+    /** Imports the cache records in an image configuration, and returns their number. */
     public int add(OciJson document, List<ContentDescriptor> layers, LayerSource source) throws IOException {
         List<String> diffIds = document.object("rootfs").strings("diff_ids");
         List<OciJson> listed = document.objects(FIELD);
@@ -85,7 +85,7 @@ public final class ExternalCache implements AutoCloseable {
         return listed.size();
     }
 
-    /** Returns the files after a step that was made elsewhere. */
+    /** Fetches and applies the imported layer for a cache key. Empty on a miss or a failed download. */
     Optional<CachedLayer> find(String key, Tree on, BuildWorkspace workspace) throws InterruptedException {
         ImportedLayer found = steps.get(key);
         if (found == null) {
@@ -134,9 +134,9 @@ public final class ExternalCache implements AutoCloseable {
     }
 
     /**
-     * Returns the layers of steps as an image that only builds read.
+     * Returns a cache image that contains the layers of the build's steps.
      *
-     * @param all whether those count that are not in the image that was built
+     * @param all whether to include layers that are not part of the built image
      */
     public static Builder.Result cacheImage(Builder.Result built, boolean all) {
         Map<String, ContentDescriptor> layers = new LinkedHashMap<>();

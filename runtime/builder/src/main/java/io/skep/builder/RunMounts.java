@@ -60,7 +60,7 @@ final class RunMounts implements Closeable {
         return host.build();
     }
 
-    /** Looks at what the step depends on by its mounts, and returns that as a text. */
+    /** Prepares the bind and tmpfs mounts, and returns the mounts' contribution to the cache key. */
     String prepare() throws IOException, InterruptedException {
         StringBuilder what = new StringBuilder();
         for (BuildStep.Mount mount : step.mounts()) {
@@ -73,7 +73,7 @@ final class RunMounts implements Closeable {
             switch (mount.kind()) {
                 case TMPFS ->
                     host.putTmpfs(mount.target(), mount.sizeBytes() == 0 ? "exec" : "exec,size=" + mount.sizeBytes());
-                // What is in it makes no other step.
+                // The contents of a cache mount are not part of the cache key.
                 case CACHE ->
                     what.append(String.join(
                             "\0",
@@ -86,7 +86,7 @@ final class RunMounts implements Closeable {
         return what.toString();
     }
 
-    /** Returns their digest. */
+    /** Adds a bind mount, and returns the content digest of its files. */
     private String bindFiles(BuildStep.Mount mount) throws IOException, InterruptedException {
         BuildStep from = mount.from();
         Path directory = from == null || from instanceof BuildStep.NamedContext
@@ -102,9 +102,10 @@ final class RunMounts implements Closeable {
     }
 
     /**
-     * Adds what is needed only when the program does run; returns the variables that no record may have.
+     * Adds the mounts that are needed only on a cache miss. Returns secret environment variables, which must not be
+     * persisted.
      *
-     * @param isFresh whether caches of earlier builds are unwanted
+     * @param isFresh whether to ignore the cache mount contents of earlier builds
      */
     Map<String, String> mountForRun(boolean isFresh) throws IOException, InterruptedException {
         String script = step.script();
@@ -124,7 +125,9 @@ final class RunMounts implements Closeable {
         return variables;
     }
 
-    /** Each once and all in one order, or a step that locks them would wait for itself, or two for each other. */
+    /**
+     * Acquires each cache once and in sorted order, so that a step cannot deadlock with itself or with another step.
+     */
     private void bindCaches(boolean isFresh) throws IOException, InterruptedException {
         Map<String, List<BuildStep.Mount>> byName = new TreeMap<>();
         for (BuildStep.Mount mount : step.mounts()) {
@@ -153,7 +156,7 @@ final class RunMounts implements Closeable {
                 : workspace.cacheDirectory(request, isFresh, trees.apply(from), mount.source());
     }
 
-    /** Asks for the secrets and puts them into memory; returns those that are variables. */
+    /** Fetches the secrets from the client into a tmpfs, and returns those exposed as environment variables. */
     private Map<String, String> bindSecrets() throws IOException {
         Map<String, String> variables = new LinkedHashMap<>();
         if (step.secrets().isEmpty()) {
@@ -208,7 +211,7 @@ final class RunMounts implements Closeable {
         return resource;
     }
 
-    /** Closes all, also after one that fails: a cache would stay locked. */
+    /** Closes all resources even if one fails; otherwise a cache would stay locked. */
     @Override
     public void close() throws IOException {
         if (!open.isEmpty()) {

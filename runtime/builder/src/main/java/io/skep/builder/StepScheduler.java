@@ -26,8 +26,8 @@ final class StepScheduler<T> {
             Thread.ofVirtual().name("build-wait-", 0).factory());
 
     /**
-     * A step may copy or pack for minutes without a pause. Virtual threads take no turns, so as many such steps as
-     * there are cores would stop the API and the node's heartbeat.
+     * Platform threads, because a step may copy or compress for minutes without blocking. Virtual threads are not
+     * preempted, so one such step per core would stall the API and the node's heartbeat.
      */
     private final ExecutorService workers = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("build-step-", 0).factory());
@@ -38,7 +38,7 @@ final class StepScheduler<T> {
         T apply(BuildStep step) throws InterruptedException;
     }
 
-    /** @param sideBySide false for one step after the other */
+    /** @param sideBySide whether steps may run in parallel */
     StepScheduler(StepFunction<T> work, boolean sideBySide) {
         this.work = work;
         this.parallel = sideBySide;
@@ -50,9 +50,9 @@ final class StepScheduler<T> {
     }
 
     /**
-     * Does a step and all that it needs.
+     * Runs a step and its dependencies.
      *
-     * @param first runs before, and may request steps in an order of its own
+     * @param first runs beforehand, and may request steps in its own order
      */
     T runAll(Action first, BuildStep last) throws InterruptedException {
         try (workers;
@@ -68,12 +68,11 @@ final class StepScheduler<T> {
         }
     }
 
-    /** Returns what a step makes, once it has. */
+    /** Schedules a step if necessary, and waits for its result. */
     T result(BuildStep step) throws InterruptedException {
         return await(schedule(step));
     }
 
-    /** Returns what a step has made, or null. */
     @Nullable
     T resultIfDone(BuildStep step) {
         synchronized (results) {
@@ -113,7 +112,7 @@ final class StepScheduler<T> {
         try {
             action.run();
         } catch (InterruptedException | RuntimeException | Error e) {
-            // First for the build, as those that wait for this step fail by it too.
+            // Fail the build first, because the dependent steps fail too.
             outcome.completeExceptionally(e);
             own.completeExceptionally(e);
         }
@@ -132,7 +131,7 @@ final class StepScheduler<T> {
                 before.add(copy.from());
             }
             case BuildStep.Base _, BuildStep.Scratch _, BuildStep.NamedContext _ -> {
-                // There is nothing before them.
+                // No dependencies.
             }
         }
         return before.stream().flatMap(Stream::ofNullable).toList();

@@ -94,7 +94,7 @@ final class BuildJob implements Exporters.ClientAccess {
     private Optional<Provenance.Request> attestation = Optional.empty();
     private Function<BaseImage, Optional<String>> manifestDigests = _ -> Optional.empty();
 
-    /** One for each part, once the steps are done. */
+    /** One result per platform; empty until the steps have run. */
     private List<Builder.Result> results = List.of();
 
     private volatile @Nullable Thread worker;
@@ -129,7 +129,7 @@ final class BuildJob implements Exporters.ClientAccess {
     }
 
     /**
-     * Reads the Dockerfile and finds out what is to be done; returns what the client asks of it instead, if it does.
+     * Reads the Dockerfile and plans the build. For a frontend request such as --check, returns its response instead.
      */
     synchronized Map<String, ByteString> prepare(FrontendOptions requested, LinkedBuilds linked) {
         options = remoteBuilds == null ? requested : requested.withEntitlements(request.getEntitlementsList());
@@ -242,7 +242,7 @@ final class BuildJob implements Exporters.ClientAccess {
         BuildPlan plan = Planner.plan(file, wanted, bases, titles, check);
         options.requireEntitlements(plan);
         if (remoteBuilds != null) {
-            // Images may bring programs of their own.
+            // Base images may add RUN steps through ONBUILD, or have another platform.
             candidateNodes = remoteBuilds.candidates(plan.runPlatforms().keySet());
             if (candidateNodes.isEmpty()) {
                 Emulation.requireRunnable(plan, "no other build node supports it: add such a node to the cluster");
@@ -267,7 +267,7 @@ final class BuildJob implements Exporters.ClientAccess {
         return ClientSessions.await(session, request.getSession());
     }
 
-    /** As X-Registry-Auth has it. */
+    /** Returns the credentials in X-Registry-Auth format. */
     @Override
     public String registryAuth(String image) {
         String domain = Reference.parse(image).domain();
@@ -333,7 +333,7 @@ final class BuildJob implements Exporters.ClientAccess {
                 LineRange.NONE);
     }
 
-    /** Does the steps, once. */
+    /** Runs the steps on the first call; later calls return the same results. */
     private List<Builder.Result> buildOnce() throws Exception {
         if (!results.isEmpty()) {
             return results;
@@ -371,7 +371,7 @@ final class BuildJob implements Exporters.ClientAccess {
     /** Builds the local platforms sequentially, in parallel with the remote ones. */
     private List<Builder.Result> buildPlatforms(
             List<PlatformBuild> all, LocalBuilder here, BuildWorkspace activeWorkspace) throws Exception {
-        // The hash of a plan would walk each stage once for every way that leads to it.
+        // An identity map, because hashing a plan would visit each stage once per path that leads to it.
         Map<PlatformBuild, Builder.Result> built = Collections.synchronizedMap(new IdentityHashMap<>());
         ThreadFactory threads = Thread.ofVirtual().name("build-part-", 0).factory();
         try (ExecutorService workers = Executors.newThreadPerTaskExecutor(threads)) {
@@ -442,7 +442,7 @@ final class BuildJob implements Exporters.ClientAccess {
         feed.end();
     }
 
-    /** Gives the build up; returns at once. */
+    /** Cancels the build without waiting for it to stop. */
     void cancel() {
         canceled = true;
         Thread working = worker;

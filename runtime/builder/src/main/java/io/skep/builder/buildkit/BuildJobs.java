@@ -46,7 +46,7 @@ final class BuildJobs {
     }
 
     /**
-     * Begins a build.
+     * Starts a build.
      *
      * @param client receives the response or the failure, after it is recorded in the history
      */
@@ -75,7 +75,10 @@ final class BuildJobs {
         return build;
     }
 
-    /** A short build can be over before its progress is asked for; one without a record stays for that long. */
+    /**
+     * Unregisters a build. Delayed if it has no history record, because a short build can finish before the client
+     * requests its progress.
+     */
     private void forget(String reference, boolean recorded) {
         if (recorded) {
             byReference.remove(reference);
@@ -89,7 +92,7 @@ final class BuildJobs {
         return byReference.computeIfAbsent(reference, each -> new CompletableFuture<>());
     }
 
-    /** Returns a build, which may be just coming. */
+    /** Returns a build, waiting briefly if it has not started yet. */
     BuildJob await(String reference) throws InterruptedException {
         CompletableFuture<BuildJob> place = futureFor(reference);
         try {

@@ -70,7 +70,7 @@ public final class BuildKitServer implements AutoCloseable {
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .executor(executor)
-                // gRPC sets it for each connection, and Netty warns that this kind has no such option.
+                // gRPC sets this option on every connection, and Netty warns that local channels lack it.
                 .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .addService(new ControlService(engine, builds, nodes))
@@ -91,7 +91,7 @@ public final class BuildKitServer implements AutoCloseable {
                 .start();
     }
 
-    /** Clients tell by the builder's clock how long a build has run. */
+    /** Adds the server's time, from which clients compute a build's duration. */
     private static <Q, A> ServerCall<Q, A> withTimestampHeader(ServerCall<Q, A> call) {
         return new SimpleForwardingServerCall<>(call) {
             @Override
@@ -102,7 +102,7 @@ public final class BuildKitServer implements AutoCloseable {
         };
     }
 
-    /** Serves a client that calls; returns when it is gone. */
+    /** Serves a control connection until it closes. */
     public void serve(ByteStream stream) throws IOException, InterruptedException {
         GrpcBridge.toServer(stream, address, loops);
     }
@@ -114,10 +114,10 @@ public final class BuildKitServer implements AutoCloseable {
     }
 
     /**
-     * Takes a client that offers to be called; it can be until the offer is closed.
+     * Registers a session connection, which builds can use until the registration is closed.
      *
-     * @param id by which its builds name it
-     * @param sharedKey what all builds of one folder have in common; empty if it does not say
+     * @param id the session ID that the client's builds refer to
+     * @param sharedKey the same for all builds of one client directory; empty if the client sent none
      */
     public SessionRegistration registerSession(String id, String sharedKey, ByteStream stream)
             throws InterruptedException {

@@ -75,7 +75,10 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         }
     }
 
-    /** Returns what clients put in for {@code --add-host NAME:host-gateway}; empty without a default bridge. */
+    /**
+     * Returns the address that clients substitute in {@code --add-host NAME:host-gateway}; empty without a default
+     * bridge.
+     */
     private String hostGateway() {
         return Stream.concat(
                         engine.settings().networks().hostGateways().stream(),
@@ -87,7 +90,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 .orElse("");
     }
 
-    /** Returns what can be built for. Clients take the first for the builder's own. */
+    /** Returns the supported target platforms. Clients treat the first as the builder's native platform. */
     private List<io.skep.buildkit.control.Platform> platforms() {
         return Stream.concat(
                         Emulation.platforms().stream(), nodes == null ? Stream.empty() : nodes.platforms().stream())
@@ -108,7 +111,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                         .addRecord(WorkerRecord.newBuilder()
                                 .setId("skep")
                                 .setBuildkitVersion(VERSION)
-                                // By it clients know what this builder can do beside images for its own store.
+                                // Clients infer from this label that the builder can do more than store images locally.
                                 .putLabels("org.mobyproject.buildkit.worker.snapshotter", "skep")
                                 .putLabels("org.mobyproject.buildkit.worker.moby.host-gateway-ip", hostGateway())
                                 .addAllPlatforms(platforms()))
@@ -171,7 +174,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                     client.onError(failure);
                 }
             } catch (StatusRuntimeException e) {
-                // The client has given the build up.
+                // The client has canceled the build.
             }
         });
         ((ServerCallStreamObserver<SolveResponse>) client).setOnCancelHandler(build::cancel);

@@ -55,7 +55,7 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
     public void ping(PingRequest request, StreamObserver<PongResponse> client) {
         respond(
                 client,
-                // Without it clients wait for ever.
+                // Clients hang without these capabilities.
                 build -> PongResponse.newBuilder()
                         .addFrontendCapabilities(capability("return"))
                         .addFrontendCapabilities(capability("proto.refarray"))
@@ -71,7 +71,9 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
         return Capability.newBuilder().setId(id).setEnabled(true).build();
     }
 
-    /** Clients ask it to keep a linked build open; what is needed of that was taken when the plan was made. */
+    /**
+     * Does nothing. Clients call it to keep a linked build open, but its result was already retained during planning.
+     */
     @Override
     public void evaluate(EvaluateRequest request, StreamObserver<EvaluateResponse> client) {
         client.onNext(EvaluateResponse.getDefaultInstance());
@@ -81,7 +83,8 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
     @Override
     public void solve(SolveRequest request, StreamObserver<SolveResponse> client) {
         respond(client, build -> {
-            // With BUILDKIT_SYNTAX clients name the one that runs others; that argument is looked at with all options.
+            // With BUILDKIT_SYNTAX, clients request the gateway frontend. The argument is validated with the other
+            // options.
             boolean named = request.containsFrontendOpt(FrontendOptions.BUILD_ARGUMENT + "BUILDKIT_SYNTAX");
             if (!named && !request.getFrontend().equals("dockerfile.v0")) {
                 throw BuildKitErrors.of("frontend \"" + request.getFrontend()
@@ -90,7 +93,7 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
             Map<String, ByteString> told = build.prepare(
                     new FrontendOptions(request.getFrontendOptMap()),
                     new LinkedBuilds(builds, request.getFrontendInputsMap()));
-            // Without an id there is nothing to build.
+            // An empty ID means that there is nothing to build.
             return SolveResponse.newBuilder()
                     .setResult(Result.newBuilder()
                             .setRef(Ref.newBuilder()
@@ -109,7 +112,7 @@ final class GatewayService extends LLBBridgeGrpc.LLBBridgeImplBase {
             } else if (request.getResult().getRef().getId().equals(PLANNED)) {
                 Thread.ofVirtual().name("build").start(build::build);
             } else {
-                // A client that only wanted to know who is there.
+                // The client only queried the builder.
                 build.finish(Map.of(), null);
             }
             return ReturnResponse.getDefaultInstance();

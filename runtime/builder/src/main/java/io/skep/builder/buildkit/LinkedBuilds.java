@@ -34,7 +34,7 @@ final class LinkedBuilds {
         this.inputs = inputs;
     }
 
-    /** Returns what stands for the result of a build. */
+    /** Returns a placeholder LLB definition that refers to a build's result. */
     static Definition definition(String reference) {
         Operation source = Operation.newBuilder()
                 .setSource(Operation.Source.newBuilder().setIdentifier(SCHEME + reference))
@@ -68,13 +68,13 @@ final class LinkedBuilds {
                 }
             }
         } catch (InvalidProtocolBufferException e) {
-            // Then it is none of Skep's.
+            // Not a definition that Skep created.
         }
         throw new BuildException(
                 "linked target is built on another node: push its image and reference that instead", LineRange.NONE);
     }
 
-    /** Returns the files of an image if another build made it. */
+    /** Returns an image's file system if it is the result of a linked build. */
     Optional<BuildWorkspace.Tree> tree(BaseImage image) {
         return Optional.ofNullable(trees.get(image.id()));
     }

@@ -8,19 +8,19 @@ import java.util.Optional;
 /** The files and secrets that a client provides to a build. */
 @FunctionalInterface
 public interface BuildContext extends BuildSecrets {
-    /** Returns the folder they are in; fetches them at the first time. */
+    /** Returns the context directory, which is fetched on the first call. */
     Path directory() throws IOException, InterruptedException;
 
     /**
-     * Returns a further folder of the client's; fetches it at the first time.
+     * Returns the directory of a named context, which is fetched on the first call.
      *
-     * @param name by which the client gave it
+     * @param name the client's name for the directory
      */
     default Path directory(BuildStep.NamedContext files, String name) throws IOException, InterruptedException {
         throw new IOException("build context " + name + " was not provided by the client");
     }
 
-    /** Returns a word for what is in one of these folders, which stays the same from build to build while that does. */
+    /** Returns a version string for a context directory. It stays the same across builds until the contents change. */
     default Optional<String> version(Path directory) {
         return Optional.empty();
     }

@@ -7,18 +7,18 @@ import java.util.Optional;
 
 /** The secrets and SSH agents that a client makes available to a build. */
 public interface BuildSecrets {
-    /** Those of a client that has no way to. */
+    /** For clients that cannot provide secrets or SSH agents. */
     BuildSecrets NONE = new BuildSecrets() {};
 
     /**
-     * Makes a socket behind which an SSH agent of the client's answers until it is closed; none if the client gives
-     * none of that name, or has no way to.
+     * Creates a socket that forwards to a client's SSH agent until the result is closed. Empty if the client provides
+     * no agent with that ID.
      */
     default Optional<Closeable> forwardSshAgent(String id, Path socket) throws IOException {
         return Optional.empty();
     }
 
-    /** Returns a secret; none if the client gives none of that name, or has no way to. */
+    /** Returns a secret, or empty if the client provides none with that ID. */
     default Optional<byte[]> secret(String id) throws IOException {
         return Optional.empty();
     }

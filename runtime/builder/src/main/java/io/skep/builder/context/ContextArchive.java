@@ -14,7 +14,7 @@ import java.nio.file.Path;
 public final class ContextArchive {
     private ContextArchive() {}
 
-    /** Unpacks an archive into a new folder, and returns that. */
+    /** Extracts an archive into a new directory, and returns the directory. */
     public static Path unpack(InputStream in, Path directory) throws IOException {
         Files.createDirectories(directory);
         BufferedInputStream plain = new BufferedInputStream(Compression.decompress(in));
@@ -28,12 +28,12 @@ public final class ContextArchive {
         try (ConfinedRoot root = ConfinedRoot.of(directory)) {
             TreeArchive.extract(root, "", plain, false);
         }
-        // What follows the archive belongs to the request.
+        // Drain the rest of the request body.
         plain.transferTo(java.io.OutputStream.nullOutputStream());
         return directory;
     }
 
-    /** An archive of nothing is blocks of zeros. */
+    /** An empty tar archive consists of zero blocks. */
     private static boolean isEmpty(byte[] begin) {
         for (byte each : begin) {
             if (each != 0) {

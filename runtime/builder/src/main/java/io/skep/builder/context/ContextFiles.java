@@ -60,16 +60,16 @@ public final class ContextFiles {
                 try {
                     Files.delete(path);
                 } catch (DirectoryNotEmptyException e) {
-                    // An exception pattern keeps something in it.
+                    // An exception pattern keeps a file in this directory.
                 }
             }
         }
     }
 
     /**
-     * Returns the text of a file, if it is there.
+     * Returns a file's text, or empty if the file does not exist.
      *
-     * @throws EngineException when it is larger than a Dockerfile can be
+     * @throws EngineException if it exceeds the Dockerfile size limit
      */
     public static Optional<String> text(Path directory, String name) throws IOException {
         return bytes(directory, name).map(bytes -> SourceText.decode(name, bytes));

@@ -13,7 +13,7 @@ import java.util.concurrent.Executors;
 public final class InterruptibleDownloads {
     private InterruptibleDownloads() {}
 
-    /** Fetches something; that has ended when this returns. */
+    /** Runs a download. Its thread has always terminated when this method returns. */
     public static <T> T await(Callable<T> download) throws IOException, InterruptedException {
         try (ExecutorService thread = Executors.newVirtualThreadPerTaskExecutor()) {
             try {

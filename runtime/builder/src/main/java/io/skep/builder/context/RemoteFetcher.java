@@ -49,11 +49,11 @@ public final class RemoteFetcher {
     }
 
     /**
-     * Fetches a whole context: a repository, an archive, or a file alone.
+     * Fetches a remote context: a Git repository, an archive or a single file.
      *
-     * @param name of the file if it is alone
-     * @param keepsGit whether a repository itself is wanted, too
-     * @return the folder with the files
+     * @param name the name to give a single file
+     * @param keepsGit whether to keep the .git directory
+     * @return the context directory
      */
     public Path fetchContext(String address, String name, boolean keepsGit) throws IOException, InterruptedException {
         RemoteUrl remote = RemoteUrl.parse(address)
@@ -67,9 +67,9 @@ public final class RemoteFetcher {
     }
 
     /**
-     * Unpacks a context that came as one file; what is no archive is a file alone.
+     * Extracts a context archive. A file that is not an archive becomes the context's only file.
      *
-     * @return the folder with the files
+     * @return the context directory
      */
     public Path extractContext(Path file, String name) throws IOException {
         Path directory = Files.createTempDirectory(workspace.directory(), "unpacked");
@@ -90,10 +90,10 @@ public final class RemoteFetcher {
     }
 
     /**
-     * Fetches a file.
+     * Downloads a file.
      *
-     * @param checksum that it must have, or empty
-     * @return the folder it is in, under its own name
+     * @param checksum the expected digest, or empty
+     * @return a directory that contains the file under its remote name
      */
     public Path fetchFile(RemoteUrl remote, String checksum) throws IOException, InterruptedException {
         return InterruptibleDownloads.await(() -> download(remote, checksum));
@@ -173,10 +173,10 @@ public final class RemoteFetcher {
     }
 
     /**
-     * Fetches the files of a repository.
+     * Checks out a Git repository.
      *
-     * @param commit that they must be of, or empty
-     * @param keepsGit whether the repository itself is wanted, too
+     * @param commit the expected commit, or empty
+     * @param keepsGit whether to keep the .git directory
      */
     public Path fetchRepository(RemoteUrl remote, String commit, boolean keepsGit)
             throws IOException, InterruptedException {
@@ -207,7 +207,7 @@ public final class RemoteFetcher {
         try {
             git(directory, environment, "fetch", "--quiet", "--depth=1", "--no-tags", "origin", reference);
         } catch (IOException e) {
-            // A server need not give a part of the history, nor a commit by its name.
+            // Not every server supports shallow fetches, or fetching a commit by its hash.
             if (reference.matches("[0-9a-f]{7,64}")) {
                 git(
                         directory,
@@ -249,7 +249,7 @@ public final class RemoteFetcher {
         environment.put("HOME", workspace.directory().toString());
         environment.put("LC_ALL", "C");
         environment.put("GIT_TERMINAL_PROMPT", "0");
-        // Not the files of this machine.
+        // Excludes the file protocol, which would expose this host's files.
         environment.put("GIT_ALLOW_PROTOCOL", "http:https:git:ssh");
         environment.put("GIT_SSH_COMMAND", "ssh -oBatchMode=yes -oStrictHostKeyChecking=accept-new");
         if (remote.address().startsWith("http")) {
@@ -285,7 +285,7 @@ public final class RemoteFetcher {
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("git", "-C", directory.toString()));
         command.addAll(List.of(arguments));
-        // Who reads a pipe cannot be interrupted.
+        // Write to a file, because a read from a pipe cannot be interrupted.
         Path output = Files.createTempFile(workspace.directory(), "git", "");
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());

@@ -16,9 +16,9 @@ final class ChmodMode {
     private final List<Change> changes = new ArrayList<>();
 
     /**
-     * Reads permissions.
+     * Parses a mode.
      *
-     * @throws IllegalArgumentException when they are none
+     * @throws IllegalArgumentException if it is invalid
      */
     ChmodMode(String text) {
         if (text.matches("[0-7]{1,5}")) {
@@ -49,12 +49,12 @@ final class ChmodMode {
                 | (letters.indexOf('o') >= 0 ? 07 : 0);
     }
 
-    /** Whether all files get the same, whatever they had. */
+    /** Returns whether the mode is absolute, and so independent of a file's current mode. */
     boolean isOctal() {
         return number >= 0;
     }
 
-    /** Returns the permissions of a file that had others. */
+    /** Applies this mode to a file's current mode. */
     int apply(int before, boolean isDirectory) {
         if (isOctal()) {
             return number;

@@ -24,7 +24,7 @@ public final class ContentHasher {
 
     private static final int LARGE_BYTES = 256 << 10;
 
-    // Apart, so that many small files drive no large one out; together they take up to 2 MiB.
+    // Separate caches, so that many small files cannot evict large ones. Together they use up to 2 MiB.
     private static final DigestCache<Version> LARGE = new DigestCache<>(5000);
     private static final DigestCache<Version> SMALL = new DigestCache<>(10_000);
 
@@ -56,9 +56,9 @@ public final class ContentHasher {
     }
 
     /**
-     * Returns the digest of what a step copies, without a look at the files if it was asked for before.
+     * Returns the digest of a step's sources, and reads the files only on a cache miss.
      *
-     * @param version is another whenever the files are
+     * @param version must change whenever the files do
      */
     public static byte[] cachedDigest(
             String version, BuildStep.Copy step, boolean withOwners, DigestCache.Loader reading) throws IOException {

@@ -51,9 +51,9 @@ public final class CopySources {
     private final PathPatterns excludes;
 
     /**
-     * Takes a tree of files.
+     * Creates a resolver for a directory tree.
      *
-     * @param excludes patterns for what is left out of folders that are copied
+     * @param excludes patterns for the files to omit from copied directories
      */
     public CopySources(Path directory, ConfinedRoot root, List<String> excludes) {
         this.directory = directory;
@@ -61,15 +61,15 @@ public final class CopySources {
         this.excludes = new PathPatterns(excludes);
     }
 
-    /** Finds what a step copies. */
+    /** Resolves the sources of a step. */
     public List<Source> find(BuildStep.Copy step) throws IOException {
         return step.parents() ? findWithParents(step.sources()) : find(step.sources());
     }
 
     /**
-     * Finds what paths and patterns mean.
+     * Resolves paths and patterns.
      *
-     * @throws NoSuchFileException for a path without a pattern that leads nowhere
+     * @throws NoSuchFileException if a path without wildcards does not exist
      */
     public List<Source> find(List<String> wanted) throws IOException {
         List<Source> found = new ArrayList<>();
@@ -85,10 +85,10 @@ public final class CopySources {
     }
 
     /**
-     * Finds what paths and patterns mean, with the folders on the way there, each once and before what is in it. What
-     * stands before {@code /./} in a path is not kept; {@code **} stands for any number of folders.
+     * Resolves paths and patterns for COPY --parents. Each parent directory is listed once, before its contents. The
+     * part of a path before {@code /./} is dropped, and {@code **} matches any number of directories.
      *
-     * @throws NoSuchFileException for a path without a pattern that leads nowhere
+     * @throws NoSuchFileException if a path without wildcards does not exist
      */
     List<Source> findWithParents(List<String> wanted) throws IOException {
         Map<String, Source> found = new LinkedHashMap<>();
@@ -130,7 +130,7 @@ public final class CopySources {
         return parent.isEmpty() || name.isEmpty() ? parent + name : parent + "/" + name;
     }
 
-    /** Links are followed, but only here: those within a folder stay links. */
+    /** Resolves one path and follows its symbolic links. Links inside a copied directory are not followed. */
     public Source source(String name) throws IOException {
         String real;
         try {
@@ -142,7 +142,7 @@ public final class CopySources {
         return new Source(name, path, Status.of(path, LinkOption.NOFOLLOW_LINKS), "", false);
     }
 
-    /** @param deep whether {@code **} stands for any number of folders, rather than for one name */
+    /** @param deep whether {@code **} matches any number of directories, rather than one path component */
     private void match(String parent, List<String> patterns, boolean deep, List<Source> found) throws IOException {
         boolean any = deep && patterns.size() > 1 && patterns.getFirst().equals("**");
         if (any) {
@@ -166,7 +166,7 @@ public final class CopySources {
             }
             String whole = join(parent, name);
             if (any) {
-                // A link could lead back to where it is.
+                // Following a symbolic link could cause a cycle.
                 if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
                     match(whole, patterns, true, found);
                 }
@@ -189,7 +189,7 @@ public final class CopySources {
         return paths;
     }
 
-    /** Shows all that is in a folder that is copied, folders before what is in them. */
+    /** Visits the contents of a source directory recursively, each directory before its entries. */
     void walk(Source source, Visitor visitor) throws IOException {
         if (source.status().isDirectory() && !source.isParentOnly()) {
             walk(source.path(), source.targetPath(), 0, visitor);
@@ -213,7 +213,7 @@ public final class CopySources {
         }
     }
 
-    /** An excluded folder is shown after all, before the first thing in it that is not. */
+    /** Returns a visitor that visits an excluded directory just before its first included entry. */
     private static Visitor visitingParentFirst(
             Path directory, String directoryPath, Status directoryStatus, Visitor visitor) {
         AtomicBoolean shown = new AtomicBoolean();

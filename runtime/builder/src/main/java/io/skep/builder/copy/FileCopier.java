@@ -51,9 +51,9 @@ public final class FileCopier {
     private final Map<Path, Instant> times = new HashMap<>();
 
     /**
-     * Takes a tree.
+     * Prepares a copy into a mounted file system.
      *
-     * @param fromContext whether the files come from a client, whose users mean nothing here
+     * @param fromContext whether the files come from a client, whose user IDs are meaningless in the image
      */
     public FileCopier(BuildStep.Copy step, MountedRoot target, boolean fromContext, Instant now) throws IOException {
         this.step = step;
@@ -69,7 +69,7 @@ public final class FileCopier {
     /** Copies the sources, and extracts those that are archives if {@code unpack} is set. */
     public void copy(CopySources files, List<Source> sources, boolean unpack) throws IOException {
         for (Source source : sources) {
-            // Files are links of each other only within what was named once.
+            // Hard links are preserved only within one source.
             linked.clear();
             if (step.parents()) {
                 copyWithParents(files, source);
@@ -84,7 +84,7 @@ public final class FileCopier {
         }
     }
 
-    /** Writes the files that stand in the Dockerfile, and ends the copy. */
+    /** Writes the heredoc files and restores the timestamps of directories. */
     public void complete() throws IOException {
         for (BuildStep.Inline inline : step.inlines()) {
             if (inline.name().contains("/")) {
@@ -99,13 +99,13 @@ public final class FileCopier {
                     new Status(MADE_FILE_MODE, 0, 0, 0, java.nio.file.attribute.FileTime.from(now), 0, 0, 1, 0, 0),
                     false);
         }
-        // What came into a folder has changed its time.
+        // Adding entries has changed the directories' modification times.
         for (Map.Entry<Path, Instant> each : times.entrySet()) {
             LinuxFiles.setModified(each.getKey(), each.getValue());
         }
     }
 
-    /** Returns where a file goes: to the target itself, or into it when it is a folder. */
+    /** Returns a file's destination: the target itself, or a path inside it if the target is a directory. */
     private Path destination(String name) throws IOException {
         String path = step.target();
         Path there = path.endsWith("/") ? directory(path) : SymlinkResolver.resolve(target.path(), path);
@@ -119,7 +119,7 @@ public final class FileCopier {
         return "/" + FileNames.decode(target.path().relativize(place));
     }
 
-    /** Returns a folder of the tree, which is made if it is not there. */
+    /** Resolves a directory in the target file system, and creates it if necessary. */
     private Path directory(String path) throws IOException {
         return directory(path, mode != null && mode.isOctal() ? mode.apply(0, true) : ParentDirectories.MODE);
     }
@@ -136,7 +136,7 @@ public final class FileCopier {
         Files.setAttribute(path, "unix:uid", owner.user(), LinkOption.NOFOLLOW_LINKS);
         Files.setAttribute(path, "unix:gid", owner.group(), LinkOption.NOFOLLOW_LINKS);
         if (!Files.isSymbolicLink(path)) {
-            // After the owner: a change of owner takes the set-user-id bit away.
+            // Set the mode last, because chown clears the setuid bit.
             Files.setAttribute(path, "unix:mode", mode);
         }
     }
@@ -147,7 +147,7 @@ public final class FileCopier {
         files.walk(source, (file, path, status) -> put(file, status, to, path));
     }
 
-    /** Copies something to its own path below the target. */
+    /** Copies a source, and preserves its relative path below the target. */
     private void copyWithParents(CopySources files, Source source) throws IOException {
         Path to = directory(step.target());
         if (!source.targetPath().isEmpty()) {
@@ -218,7 +218,7 @@ public final class FileCopier {
         }
     }
 
-    /** Mostly nothing is there, so that is tried before anybody looks. */
+    /** Tries to create the file without checking first, because it rarely exists. */
     private static NewFileWriter replace(Path path) throws IOException {
         try {
             return new NewFileWriter(path);
@@ -253,7 +253,7 @@ public final class FileCopier {
     private void applyMetadata(Path path, Status status, boolean isDirectory) throws IOException {
         FileOwner whom = ownerOf(status);
         int wanted = modeOf(status, isDirectory);
-        // A copy mostly has both already.
+        // The copy usually has the right owner and mode already.
         Status made = Status.of(path, LinkOption.NOFOLLOW_LINKS);
         if (made.uid() != whom.user() || made.gid() != whom.group() || (made.mode() & 07777) != wanted) {
             setOwnerAndMode(path, whom, wanted);
@@ -265,7 +265,7 @@ public final class FileCopier {
         try (InputStream in = Compression.decompress(Files.newInputStream(file))) {
             return TreeArchive.isArchive(in.readNBytes(TreeArchive.BLOCK_BYTES));
         } catch (IOException e) {
-            // It only looked as if it were packed.
+            // The file only appeared to be compressed.
             return false;
         }
     }
@@ -274,7 +274,7 @@ public final class FileCopier {
         Path directory = directory(step.target(), ParentDirectories.MODE);
         try (ConfinedRoot root = ConfinedRoot.of(directory);
                 InputStream in = new BufferedInputStream(Compression.decompress(Files.newInputStream(archive)))) {
-            // Without --chown the archive says it.
+            // Without --chown, keep the owners from the archive.
             ContainerUser whom = owner == null || step.owner().isEmpty()
                     ? null
                     : new ContainerUser(

@@ -15,8 +15,8 @@ public record FileOwner(int user, int group) {
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     /**
-     * Reads {@code user}, {@code user:group} or {@code :group}. Names are looked up in the image; as with BuildKit one
-     * that is not there stands for root, and a number alone for the group of that number, too.
+     * Parses {@code user}, {@code user:group} or {@code :group}, and looks up names in the image. As in BuildKit, an
+     * unknown name means root, and a numeric user without a group is also the group ID.
      */
     public static FileOwner parse(String text, ConfinedRoot root) throws IOException {
         int colon = text.indexOf(':');

@@ -17,9 +17,9 @@ public final class ParentDirectories {
     private ParentDirectories() {}
 
     /**
-     * Returns a folder of a tree, which is made with those above it if it is not there.
+     * Resolves a directory below a root, and creates it and its parents if necessary.
      *
-     * @param owner of what is made; null for root, and the group that the folder above hands down
+     * @param owner the owner of created directories; null for root, with the group inherited from the parent
      */
     public static Path create(Path root, String path, @Nullable FileOwner owner, int mode) throws IOException {
         Path directory = root;

@@ -7,16 +7,16 @@ import java.util.regex.Pattern;
  * the built-in frontend.
  */
 public final class BuiltInFrontend {
-    /** From whatever registry or mirror. */
+    /** Matches the image in any registry or mirror. */
     private static final Pattern BUILT_IN =
             Pattern.compile("(?:\\S+/)?docker/dockerfile(?:-upstream)?(?:[:@\\s].*)?|dockerfile\\.v0");
 
     private BuiltInFrontend() {}
 
     /**
-     * Takes the name of a frontend's image.
+     * Validates the name of a frontend image.
      *
-     * @throws DockerfileException when it is that of another language
+     * @throws DockerfileException if it is not a Dockerfile frontend
      */
     public static void requireSupported(String name, LineRange lines) {
         if (!BUILT_IN.matcher(name).matches()) {

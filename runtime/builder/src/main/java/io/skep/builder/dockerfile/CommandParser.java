@@ -133,7 +133,7 @@ final class CommandParser {
         String keyword = instruction.keyword();
         List<String> words = requireArguments(WordSplitter.split(instruction.rest(), escape));
         if (words.getFirst().indexOf('=') < 0) {
-            // The old form: a name, and all the rest is its value.
+            // Legacy form: the first word is the name, and the rest of the line is the value.
             String[] parts = instruction.rest().split("\\s+", 2);
             if (parts.length < 2) {
                 throw errorWithoutLine(keyword + " must have two arguments");
@@ -178,9 +178,8 @@ final class CommandParser {
     }
 
     private DockerfileCommand copy(boolean add) {
-        // The flag link asks for a layer that can be put on another base. What comes of it is the same as without, as
-        // it is
-        // on a Docker Engine without containerd's image store: so nobody needs to know of it.
+        // --link requests a layer that can be rebased. It is accepted and ignored: the result is the same, as on a
+        // Docker Engine without the containerd image store.
         InstructionFlags flags = add
                 ? new InstructionFlags(
                         instruction,
@@ -288,7 +287,7 @@ final class CommandParser {
             case "ONBUILD" -> throw error("Chaining ONBUILD via `ONBUILD ONBUILD` isn't allowed");
             case "MAINTAINER", "FROM" -> throw error(trigger + " isn't allowed as an ONBUILD trigger");
             default -> {
-                // What it asks for is found out when it is used, as Docker does.
+                // As in Docker, the trigger is validated only when it runs.
             }
         }
         StringBuilder text = new StringBuilder(instruction.rest());

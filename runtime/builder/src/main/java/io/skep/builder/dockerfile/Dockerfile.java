@@ -20,16 +20,16 @@ public record Dockerfile(
         char escape,
         List<DockerfileCommand.Arg> globals,
         List<Stage> stages) {
-    /** Far more than any has, and little to hold. */
+    /** Far larger than any real Dockerfile, yet small enough to hold in memory. */
     public static final int BYTES_MAX = 4 << 20;
 
     private static final int STAGES_MAX = 1000;
     private static final Pattern STAGE_NAME = Pattern.compile("[a-z][a-z0-9-_.]*");
 
     /**
-     * Reads the text of a Dockerfile.
+     * Parses a Dockerfile.
      *
-     * @throws DockerfileException when there is something wrong with it
+     * @throws DockerfileException if it is invalid
      */
     public static Dockerfile parse(String text) {
         DockerfileReader.Content content = DockerfileReader.read(text);
@@ -72,7 +72,7 @@ public record Dockerfile(
                 });
     }
 
-    /** Reads an instruction that an image left for those who build on it. */
+    /** Parses an ONBUILD trigger of a base image. */
     public static List<Stage.Entry> parseTrigger(String text) {
         List<Stage.Entry> entries = new ArrayList<>();
         for (Instruction instruction : DockerfileReader.read(text).instructions()) {

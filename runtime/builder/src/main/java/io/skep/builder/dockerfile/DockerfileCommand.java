@@ -11,7 +11,7 @@ public sealed interface DockerfileCommand {
      * @param value null if omitted, which only ARG allows
      */
     record KeyValue(String name, @Nullable String value) {
-        /** Returns the value, the empty one when nothing is said. */
+        /** Returns the value, or an empty string if it was omitted. */
         public String text() {
             return value == null ? "" : value;
         }

@@ -9,18 +9,18 @@ public final class DockerfileException extends RuntimeException {
         this.lines = lines;
     }
 
-    /** A fault of an instruction, which names its first line. */
+    /** Returns a parse error whose message names the instruction's first line. */
     static DockerfileException at(Instruction instruction, String message) {
         return new DockerfileException(
                 "dockerfile parse error on line " + instruction.lines().first() + ": " + message, instruction.lines());
     }
 
-    /** Returns where the fault is; {@link LineRange#NONE} when it is nowhere in particular. */
+    /** Returns the error's location, or {@link LineRange#NONE} if it has none. */
     public LineRange lines() {
         return lines;
     }
 
-    /** Returns the reason. */
+    /** Returns the message; never null. */
     public String message() {
         return String.valueOf(getMessage());
     }

@@ -28,14 +28,13 @@ public final class DockerfileLinter {
         this.warnings = warnings;
     }
 
-    /** Adds what the text shows. */
     public static void lint(Dockerfile file, LintWarnings warnings) {
         DockerfileLinter check = new DockerfileLinter(file, warnings);
         check.checkCasing();
         check.checkInstructions();
     }
 
-    /** Whether the name of a variable says that its value is to be kept secret. */
+    /** Returns whether a variable's name suggests that its value is a secret. */
     public static boolean isSecretName(String name) {
         return SECRET.matcher(name).matches() && !PUBLIC.matcher(name).matches();
     }
@@ -44,7 +43,7 @@ public final class DockerfileLinter {
         warnings.add(rule, where, detail);
     }
 
-    /** The last comment before a definition is to begin with one of the names that are defined. */
+    /** Checks that the comment before a definition starts with one of the defined names. */
     private void checkDescription(Instruction definition, List<String> names) {
         int before = definition.lines().first() - 2;
         while (before >= 0 && lines.get(before).isBlank()) {
@@ -62,7 +61,7 @@ public final class DockerfileLinter {
         }
     }
 
-    /** Returns the first word as it is written. */
+    /** Returns an instruction's keyword in its original case. */
     private String originalKeyword(Instruction instruction) {
         String line =
                 lines.get(instruction.lines().first() - 1).replace("\uFEFF", "").stripLeading();
@@ -126,7 +125,7 @@ public final class DockerfileLinter {
             }
             LineRange before = ONCE.contains(keyword) ? said.once.put(keyword, each.lines()) : null;
             if (before != null) {
-                // It is the earlier one that has no effect.
+                // Report the earlier instruction, because it is the one without effect.
                 warn(
                         LintRule.MULTIPLE_INSTRUCTIONS_DISALLOWED,
                         before,
@@ -164,7 +163,7 @@ public final class DockerfileLinter {
                 }
                 case "ENV", "LABEL", "ARG" -> checkKeyValues(each);
                 default -> {
-                    // There is nothing to say of the others.
+                    // No rules apply to other instructions.
                 }
             }
         }

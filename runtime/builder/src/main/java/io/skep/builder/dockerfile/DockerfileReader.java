@@ -91,7 +91,7 @@ final class DockerfileReader {
         return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
     }
 
-    /** Adds a line; returns whether the next one belongs to it, which an escape character at its end says. */
+    /** Appends a line, and returns whether it ends with a line continuation. */
     private boolean append(StringBuilder whole, String line) {
         String end = line.stripTrailing();
         int last = end.length() - 1;
@@ -118,7 +118,7 @@ final class DockerfileReader {
                 new LineRange(first, next));
     }
 
-    /** Takes the flags off the begin; two dashes alone end them. */
+    /** Moves the leading flags to {@code flags} and returns the rest. A bare {@code --} ends the flags. */
     private String flags(String text, List<String> flags) {
         String rest = text;
         while (rest.startsWith("--")) {
@@ -183,7 +183,7 @@ final class DockerfileReader {
         }
     }
 
-    /** Takes the lines up to one that is the name alone. */
+    /** Reads a heredoc's lines up to its delimiter. */
     private String text(String name, boolean withoutTabs, int first) {
         StringBuilder text = new StringBuilder();
         while (next < lines.size()) {

@@ -35,9 +35,9 @@ public final class Glob {
     }
 
     /**
-     * Reads a pattern for paths: {@code *}, {@code ?}, {@code [a-z]}, {@code **} and {@code \} before a letter.
+     * Parses a path pattern with {@code *}, {@code ?}, {@code [a-z]}, {@code **} and backslash escapes.
      *
-     * @throws IllegalArgumentException when it is none
+     * @throws IllegalArgumentException if the pattern is invalid
      */
     public static Glob ofPath(String pattern) {
         List<Token> parts = new ArrayList<>();
@@ -65,7 +65,7 @@ public final class Glob {
         return new Glob(parts);
     }
 
-    /** Reads a pattern for any text, as shells have it in {@code ${name#pattern}}. */
+    /** Parses a shell pattern for arbitrary text, as in {@code ${name#pattern}}. */
     static Glob ofText(String pattern) {
         List<Token> parts = new ArrayList<>();
         int[] letters = pattern.codePoints().toArray();
@@ -79,7 +79,7 @@ public final class Glob {
         return new Glob(parts);
     }
 
-    /** Returns the pattern for texts written from their end. */
+    /** Returns the pattern that matches the reversed text. */
     Glob reversed() {
         return new Glob(parts.reversed());
     }
@@ -114,17 +114,17 @@ public final class Glob {
         return at + 1;
     }
 
-    /** Whether a text has anything that is more than a letter in a pattern. */
+    /** Returns whether a text contains wildcards. */
     public static boolean isPattern(String text) {
         return text.indexOf('*') >= 0 || text.indexOf('?') >= 0 || text.indexOf('[') >= 0;
     }
 
-    /** Whether the pattern stands for all of a text. */
+    /** Returns whether the pattern matches the whole text. */
     public boolean matches(String text) {
         return matchLengths(text).get(text.codePointCount(0, text.length()));
     }
 
-    /** Returns after how many letters of a text the pattern may end. */
+    /** Returns the lengths, in code points, of the text's prefixes that match. */
     BitSet matchLengths(String text) {
         BitSet ends = new BitSet();
         BitSet now = new BitSet(parts.size() + 1);
@@ -162,12 +162,12 @@ public final class Glob {
                 }
             }
             default -> {
-                // This way leads no further.
+                // No transition from this state.
             }
         }
     }
 
-    /** Marks a part as the next one, and those behind it as far as parts may stand for nothing. */
+    /** Adds an NFA state, and the states reachable from it through tokens that match the empty string. */
     private void reach(BitSet set, int index) {
         int at = index;
         set.set(at);

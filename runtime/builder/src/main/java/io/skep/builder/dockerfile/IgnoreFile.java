@@ -35,7 +35,7 @@ public final class IgnoreFile {
         return List.copyOf(patterns);
     }
 
-    /** Returns a path without {@code .}, {@code ..}, empty parts and slashes at its ends. */
+    /** Normalizes a path: resolves {@code .} and {@code ..}, and removes repeated, leading and trailing slashes. */
     private static String clean(String path) {
         List<String> parts = new ArrayList<>();
         for (String part : path.split("/", -1)) {

@@ -14,11 +14,11 @@ final class InstructionFlags {
     private final Instruction instruction;
 
     /**
-     * Reads flags.
+     * Parses an instruction's flags.
      *
-     * @param texts names of those with a value
-     * @param switches names of those that are on or off
-     * @param lists names of those that may come several times
+     * @param texts the names of string flags
+     * @param switches the names of boolean flags
+     * @param lists the names of repeatable flags
      */
     InstructionFlags(Instruction instruction, Set<String> texts, Set<String> switches, Set<String> lists) {
         this.instruction = instruction;
@@ -48,7 +48,7 @@ final class InstructionFlags {
         }
     }
 
-    /** For instructions that have none. */
+    /** Rejects any flag, for instructions that support none. */
     static void requireNone(Instruction instruction) {
         var _ = new InstructionFlags(instruction, Set.of(), Set.of(), Set.of());
     }
@@ -73,7 +73,7 @@ final class InstructionFlags {
         return get(name).equals("true");
     }
 
-    /** Returns null when nothing is said. */
+    /** Returns null if the flag is absent. */
     @Nullable
     Boolean optionalBoolean(String name) {
         return values.containsKey(name) ? isEnabled(name) : null;

@@ -14,9 +14,9 @@ final class JsonStringArray {
     }
 
     /**
-     * Returns the texts, or nothing when this is no such array.
+     * Returns the strings, or empty if the text is not a JSON array.
      *
-     * @throws IllegalArgumentException when it is an array of something else
+     * @throws IllegalArgumentException if the array has elements that are not strings
      */
     static Optional<List<String>> parse(String text) {
         String clean = text.strip();
@@ -54,7 +54,7 @@ final class JsonStringArray {
         }
     }
 
-    /** Whether one of the words that JSON has begins here. */
+    /** Returns whether true, false or null starts at the current position. */
     private boolean isWord() {
         for (String word : List.of("true", "false", "null")) {
             int end = at + word.length();

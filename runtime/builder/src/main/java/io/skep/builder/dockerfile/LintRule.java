@@ -40,7 +40,7 @@ public enum LintRule {
         this.description = description;
     }
 
-    /** Whether it counts only when it is asked for. */
+    /** Returns whether the rule must be enabled explicitly. */
     boolean isExperimental() {
         return this == COPY_IGNORED_FILE || this == INVALID_DEFINITION_DESCRIPTION;
     }
@@ -49,7 +49,7 @@ public enum LintRule {
         return description;
     }
 
-    /** Returns where more is said of it; one has no page. */
+    /** Returns the rule's documentation URL, or an empty string if it has none. */
     public String url() {
         return this == INVALID_BASE_IMAGE_PLATFORM
                 ? ""

@@ -22,7 +22,7 @@ public final class LintWarnings {
     private final Map<String, List<String>> options = new HashMap<>();
     private final Set<Warning> found = new LinkedHashSet<>();
 
-    /** Takes what counts, in the form {@code skip=NAME,NAME;experimental=all;error=true}. */
+    /** Parses settings of the form {@code skip=NAME,NAME;experimental=all;error=true}. */
     public LintWarnings(String settings) {
         for (String option : settings.toLowerCase(Locale.ROOT).split(";", -1)) {
             String[] parts = option.split("=", 2);
@@ -34,7 +34,7 @@ public final class LintWarnings {
         }
     }
 
-    /** Whether it is worth looking for. */
+    /** Returns whether the rule is enabled and the warning limit has not been reached. */
     public boolean isEnabled(LintRule rule) {
         return found.size() < COUNT_MAX && (rule.isExperimental() ? names("experimental", rule) : !names("skip", rule));
     }
@@ -44,21 +44,21 @@ public final class LintWarnings {
         return names.contains("all") || names.contains(rule.title().toLowerCase(Locale.ROOT));
     }
 
-    /** Notes something, unless it stands in no line, as what ONBUILD of a base brings. */
+    /** Adds a warning. Those without a location, such as from a base image's ONBUILD triggers, are ignored. */
     public void add(LintRule rule, LineRange lines, String detail) {
         if (isEnabled(rule) && !lines.equals(LineRange.NONE)) {
             found.add(new Warning(rule, detail, lines));
         }
     }
 
-    /** Returns them from the first line to the last. */
+    /** Returns the warnings, sorted by line. */
     public List<Warning> all() {
         return found.stream()
                 .sorted(Comparator.comparingInt(each -> each.lines().first()))
                 .toList();
     }
 
-    /** Returns the names of the rules that end the build; none unless that is wanted. */
+    /** Returns the names of the violated rules that fail the build; empty unless {@code error=true} is set. */
     public List<String> violations() {
         return options.getOrDefault("error", List.of()).contains("true")
                 ? found.stream()

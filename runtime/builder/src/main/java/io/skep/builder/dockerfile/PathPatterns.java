@@ -13,9 +13,9 @@ public final class PathPatterns {
     private final List<Rule> rules = new ArrayList<>();
 
     /**
-     * Takes patterns.
+     * Parses the patterns.
      *
-     * @throws IllegalArgumentException when one of them is none
+     * @throws IllegalArgumentException if one is invalid
      */
     public PathPatterns(List<String> patterns) {
         for (String pattern : patterns) {
@@ -24,11 +24,11 @@ public final class PathPatterns {
         }
     }
 
-    /** Whether a path, relative and without a slash at its begin, is meant. */
+    /** Returns whether a relative path, without a leading slash, matches. */
     public boolean matchesPath(String path) {
         boolean matched = false;
         for (Rule rule : rules) {
-            // What changes nothing need not be tried.
+            // Skip rules that cannot change the result.
             if (rule.exception() == matched && matches(rule.glob(), path)) {
                 matched = !rule.exception();
             }
@@ -36,7 +36,10 @@ public final class PathPatterns {
         return matched;
     }
 
-    /** Whether there are exceptions, so that what is in a folder that is meant may still not be. */
+    /**
+     * Returns whether there are exception patterns, in which case a matching directory may contain files that do not
+     * match.
+     */
     public boolean hasExceptions() {
         return rules.stream().anyMatch(Rule::exception);
     }

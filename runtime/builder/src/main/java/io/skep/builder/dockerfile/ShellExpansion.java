@@ -21,7 +21,7 @@ public final class ShellExpansion {
     private final char escape;
     private final Function<String, @Nullable String> variables;
 
-    /** Where words begin and end in what was written, when only blanks outside quotes and of variables split. */
+    /** The completed words. Only unquoted whitespace separates words, including whitespace in variable values. */
     private final List<String> words = new ArrayList<>();
 
     private final StringBuilder word = new StringBuilder();
@@ -38,10 +38,10 @@ public final class ShellExpansion {
     }
 
     /**
-     * Returns the text that a word stands for.
+     * Expands a single word.
      *
-     * @param variables null for one that is not set
-     * @throws IllegalArgumentException when the word has a form that there is not
+     * @param variables returns null for an unset variable
+     * @throws IllegalArgumentException if the syntax is invalid
      */
     public static String expandWord(String text, char escape, Function<String, @Nullable String> variables) {
         if (text.indexOf('$') < 0 && text.indexOf('"') < 0 && text.indexOf('\'') < 0 && text.indexOf(escape) < 0) {
@@ -50,12 +50,12 @@ public final class ShellExpansion {
         return withErrorContext(text, () -> new ShellExpansion(text, escape, variables, false).until('\0', false));
     }
 
-    /** Returns the text below an instruction with its variables replaced; quotes mean nothing there. */
+    /** Expands the variables in a heredoc, where quotes are literal. */
     public static String expandHeredoc(String text, char escape, Function<String, @Nullable String> variables) {
         return withErrorContext(text, () -> new ShellExpansion(text, escape, variables, true).until('\0', false));
     }
 
-    /** Returns the words that a text stands for: values of variables are split at blanks, too. */
+    /** Expands a text and splits it into words. Variable values are split at whitespace too. */
     public static List<String> expandWords(String text, char escape, Function<String, @Nullable String> variables) {
         return withErrorContext(text, () -> new ShellExpansion(text, escape, variables, false).split());
     }
@@ -105,9 +105,9 @@ public final class ShellExpansion {
     }
 
     /**
-     * Reads to a letter that ends it and takes that, too; 0 for the end of the text.
+     * Expands up to and consumes the terminator {@code end}; 0 means the end of the text.
      *
-     * @param rawEscapes whether escapes stay, as patterns read them again
+     * @param rawEscapes whether to keep escapes, for a pattern that is parsed again
      */
     private String until(char end, boolean rawEscapes) {
         if (++depth > DEPTH_MAX) {
@@ -165,7 +165,7 @@ public final class ShellExpansion {
         }
         char next = text.charAt(at++);
         if (rawEscapes) {
-            // Patterns know one escape character only.
+            // Patterns always use the backslash as their escape character.
             out.append('\\');
         } else if (rawQuotes && next != '$' && next != escape) {
             out.append(escape);

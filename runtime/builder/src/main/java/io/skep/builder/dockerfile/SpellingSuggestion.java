@@ -16,7 +16,7 @@ public final class SpellingSuggestion {
         return closest(word, known, each -> each.toLowerCase(Locale.ROOT), "");
     }
 
-    /** Returns the same for a variable, whose case matters and which is shown after a prefix. */
+    /** Like {@link #of}, but case-sensitive and with a prefix before the suggested name. */
     public static String ofVariable(String name, Collection<String> known, String prefix) {
         return closest(name, known, each -> each, prefix);
     }

@@ -36,7 +36,7 @@ final class WordSplitter {
         return words;
     }
 
-    /** Splits at every blank. */
+    /** Splits at all whitespace, regardless of quotes. */
     static List<String> splitAtWhitespace(String text) {
         return text.isBlank() ? List.of() : List.of(text.strip().split("\\s+", -1));
     }

@@ -4,10 +4,10 @@ package io.skep.builder.plan;
 @FunctionalInterface
 public interface BaseImageResolver {
     /**
-     * Returns an image, which is fetched if it must be.
+     * Resolves an image, and pulls it if necessary.
      *
-     * @param platform such as linux/arm64, or empty for that of this host
-     * @throws BuildException when there is none
+     * @param platform such as linux/arm64; empty for the host platform
+     * @throws BuildException if the image is not found
      */
     BaseImage resolve(String name, String platform) throws InterruptedException;
 }

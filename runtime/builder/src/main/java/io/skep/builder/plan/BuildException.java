@@ -15,7 +15,7 @@ public final class BuildException extends RuntimeException {
         this.command = "";
     }
 
-    /** Says that a program of a step failed. */
+    /** Creates the error for a RUN command that exited with a non-zero code. */
     public BuildException(String command, int exitCode, LineRange lines) {
         super("process \"" + command + "\" did not complete successfully: exit code: " + exitCode);
         this.lines = lines;
@@ -27,17 +27,17 @@ public final class BuildException extends RuntimeException {
         return lines;
     }
 
-    /** Returns the exit code of the program that failed, or 0 when it was none. */
+    /** Returns the failed command's exit code, or 0 if the failure has another cause. */
     public int exitCode() {
         return exitCode;
     }
 
-    /** Returns the reason. */
+    /** Returns the message; never null. */
     public String message() {
         return String.valueOf(getMessage());
     }
 
-    /** Returns the reason as clients without BuildKit know it. */
+    /** Returns the message in the classic builder's wording. */
     public String classicMessage() {
         return exitCode == 0 ? message() : "The command '" + command + "' returned a non-zero code: " + exitCode;
     }

@@ -44,7 +44,7 @@ public record BuildPlan(
      */
     public record HistoryEntry(String createdBy, @Nullable BuildStep step) {}
 
-    /** Returns all steps that there are, each once. */
+    /** Returns all steps of the build graph. */
     public Set<BuildStep> steps() {
         Set<BuildStep> steps = Collections.newSetFromMap(new IdentityHashMap<>());
         collect(result, steps);
@@ -73,12 +73,12 @@ public record BuildPlan(
                 collect(copy.from(), steps);
             }
             case BuildStep.Base _, BuildStep.Scratch _, BuildStep.NamedContext _ -> {
-                // There is nothing before them.
+                // No dependencies.
             }
         }
     }
 
-    /** Returns the platforms that its programs are for, with the lines that run them first. */
+    /** Returns the platforms of the RUN steps, each with the lines of its first step. */
     public Map<OciPlatform, LineRange> runPlatforms() {
         Map<OciPlatform, LineRange> platforms = new LinkedHashMap<>();
         steps().stream()
@@ -90,16 +90,16 @@ public record BuildPlan(
                         platforms.putIfAbsent(
                                 OciPlatform.parse(run.platform()), run.label().lines());
                     } catch (IllegalArgumentException e) {
-                        // What says nothing of itself may run.
+                        // An image that declares no platform is assumed to be runnable.
                     }
                 });
         return platforms;
     }
 
     /**
-     * Returns which paths of a folder some step needs; an empty one is all of it.
+     * Returns the paths of a context that the steps need. An empty path means the whole context.
      *
-     * @param from what stands for the folder; null for the context
+     * @param from a named context; null for the main context
      */
     public List<String> requiredPaths(BuildStep.@Nullable NamedContext from) {
         TreeSet<String> paths = new TreeSet<>();
@@ -116,7 +116,7 @@ public record BuildPlan(
         return List.copyOf(paths);
     }
 
-    /** Clients know no pattern for any number of folders: the folder above is asked for. */
+    /** Clients do not support {@code **}, so the directory above it is requested instead. */
     private static String contextPath(BuildStep.Copy copy, String source) {
         int deep = copy.parents() ? source.indexOf("**") : -1;
         return ConfinedRoot.clean(deep < 0 ? source : source.substring(0, source.lastIndexOf('/', deep) + 1));

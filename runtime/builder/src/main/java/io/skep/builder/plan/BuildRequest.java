@@ -26,15 +26,15 @@ public record BuildRequest(
         Map<String, String> contexts) {
     private static final String DATE = "SOURCE_DATE_EPOCH";
 
-    /** Returns the same as a builder would be asked that has the platform itself. */
+    /** Returns this request as it would run on a host of the target platform. */
     public BuildRequest asNativeBuild() {
         return new BuildRequest(target, arguments, labels, platform, platform, contexts);
     }
 
     /**
-     * Returns what the image is to be dated, or null for now.
+     * Returns SOURCE_DATE_EPOCH, or null if it is unset.
      *
-     * @throws BuildException when it is no number of seconds
+     * @throws BuildException if it is not a number of seconds
      */
     public @Nullable Instant sourceDateEpoch() {
         String seconds = arguments.get(DATE);

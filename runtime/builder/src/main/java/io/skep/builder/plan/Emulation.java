@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 public final class Emulation {
     private static final Path HANDLERS = Path.of("/proc/sys/fs/binfmt_misc");
 
-    /** The begin of programs for which there is a handler, up to the two bytes that name the machine. */
+    /** Matches the ELF magic of a binfmt_misc handler, and captures the two bytes of e_machine. */
     private static final Pattern MAGIC = Pattern.compile("(?m)^magic 7f454c46[0-9a-f]{28}([0-9a-f]{4})");
 
-    /** As ELF has it, in the order of the machine's own bytes. */
+    /** The ELF e_machine value of each architecture, in that architecture's byte order. */
     private static final Map<String, String> MACHINES = Map.of(
             "386", "0300",
             "arm", "2800",
@@ -34,16 +34,16 @@ public final class Emulation {
 
     private Emulation() {}
 
-    /** Whether programs of a platform run here without help. */
+    /** Returns whether this host runs a platform's binaries without emulation. */
     public static boolean isNative(OciPlatform platform) {
         return OciPlatform.host().distance(platform, true) != OciPlatform.UNUSABLE;
     }
 
     /**
-     * Goes on when all programs of a plan run here.
+     * Checks that this host can run all RUN steps of a plan.
      *
      * @param elsewhere advice on building on other nodes, for the error message
-     * @throws BuildException when one does not
+     * @throws BuildException if a step's platform is neither native nor emulated
      */
     public static void requireRunnable(BuildPlan plan, String elsewhere) {
         plan.runPlatforms().forEach((platform, lines) -> {
@@ -77,7 +77,7 @@ public final class Emulation {
                 }
             }
         } catch (IOException e) {
-            // The kernel has no such thing, or it is not mounted.
+            // binfmt_misc is unsupported or not mounted.
         }
         return MACHINES.keySet().stream()
                 .filter(each -> machines.contains(MACHINES.get(each)))

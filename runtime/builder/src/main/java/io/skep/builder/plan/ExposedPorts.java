@@ -12,7 +12,7 @@ final class ExposedPorts {
     private ExposedPorts() {}
 
     /**
-     * Returns ports as images name them.
+     * Returns the ports as {@code PORT/PROTOCOL}.
      *
      * @throws IllegalArgumentException with Docker's error message
      */
@@ -23,7 +23,7 @@ final class ExposedPorts {
             throw new IllegalArgumentException("invalid proto: " + protocol);
         }
         String range = slash < 0 ? text : text.substring(0, slash);
-        // Where the host would have it does not matter to an image.
+        // An image ignores the host address and port.
         String ports = range.substring(range.lastIndexOf(':') + 1);
         if (ports.isEmpty()) {
             throw new IllegalArgumentException("no port specified: " + text + "<empty>");
@@ -46,7 +46,7 @@ final class ExposedPorts {
                 return port;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported below.
         }
         throw new IllegalArgumentException("invalid containerPort: " + whole);
     }

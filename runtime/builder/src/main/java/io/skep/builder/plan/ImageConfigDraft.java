@@ -29,7 +29,7 @@ final class ImageConfigDraft {
         return value instanceof Map ? (Map<String, @Nullable Object>) value : Map.of();
     }
 
-    /** Returns a tree of its own, with nothing in it that is empty. */
+    /** Returns a copy as a JSON tree, without the empty fields of {@code config}. */
     Map<String, @Nullable Object> toJson() {
         Map<String, @Nullable Object> tree = new LinkedHashMap<>(document);
         Map<String, @Nullable Object> filled = new LinkedHashMap<>(config);
@@ -43,7 +43,7 @@ final class ImageConfigDraft {
         return tree;
     }
 
-    /** Returns what it runs on, such as linux/arm/v7; empty when nothing is said. */
+    /** Returns the platform, such as linux/arm/v7; empty if the image declares none. */
     String platform() {
         return Stream.of("os", "architecture", "variant")
                 .map(document::get)
@@ -83,7 +83,7 @@ final class ImageConfigDraft {
         config.put(name, grown);
     }
 
-    /** Sets a variable; one that is there keeps its place. */
+    /** Sets an environment variable. An existing one keeps its position. */
     void setEnv(String name, String value) {
         List<String> variables = new ArrayList<>(getStrings("Env"));
         String line = name + "=" + value;

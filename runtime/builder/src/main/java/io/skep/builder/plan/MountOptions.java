@@ -118,9 +118,9 @@ final class MountOptions {
     }
 
     /**
-     * Returns the secret that is meant.
+     * Returns the secret mount that these options describe.
      *
-     * @param directory that its path begins in
+     * @param directory the base of a relative target
      */
     BuildStep.Secret secret(Path directory) {
         String target = get("target");
@@ -143,10 +143,10 @@ final class MountOptions {
     }
 
     /**
-     * Returns the SSH agent that is meant.
+     * Returns the SSH mount that these options describe.
      *
-     * @param directory that its path begins in
-     * @param number of agents before it
+     * @param directory the base of a relative target
+     * @param number the mount's index among the step's SSH mounts
      */
     BuildStep.SshAgent sshAgent(Path directory, int number) {
         String target = get("target").isEmpty() ? "/run/buildkit/ssh_agent." + number : get("target");
@@ -157,7 +157,7 @@ final class MountOptions {
                 permissions(0600));
     }
 
-    /** Returns a size such as {@code 64m} in bytes; 0 when nothing is said. */
+    /** Returns a size such as {@code 64m} in bytes; 0 if unset. */
     long sizeBytes() {
         String size = get("size").toLowerCase(Locale.ROOT);
         if (size.isEmpty()) {

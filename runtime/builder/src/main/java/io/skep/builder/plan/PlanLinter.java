@@ -23,13 +23,13 @@ public final class PlanLinter {
     private final LintWarnings warnings;
     private final PathPatterns ignored;
 
-    /** Takes where warnings go, and the patterns of the .dockerignore. */
+    /** @param ignored the .dockerignore patterns */
     public PlanLinter(LintWarnings warnings, List<String> ignored) {
         this.warnings = warnings;
         this.ignored = new PathPatterns(warnings.isEnabled(LintRule.COPY_IGNORED_FILE) ? ignored : List.of());
     }
 
-    /** Looks at the FROM of every stage, as it reads when no argument is given. */
+    /** Checks every FROM instruction, expanded with the default values of the build arguments. */
     void checkBaseNames(Dockerfile file, Map<String, String> predefined) {
         Map<String, String> defaults = new LinkedHashMap<>(predefined);
         for (DockerfileCommand.Arg arg : file.globals()) {
@@ -66,7 +66,7 @@ public final class PlanLinter {
                 return defaults.get(name);
             });
         } catch (IllegalArgumentException e) {
-            // The plan says it, if it is so with the arguments that are given.
+            // The planner reports the error if it also occurs with the actual build arguments.
             return "";
         }
     }
@@ -120,7 +120,7 @@ public final class PlanLinter {
         }
     }
 
-    /** Looks at a path of the context; as with Docker, not at one that begins with a slash. */
+    /** Warns if .dockerignore excludes a source. As in Docker, absolute paths are not checked. */
     void checkCopySource(DockerfileCommand.Copy copy, String source, LineRange lines) {
         if (!source.startsWith("/") && ignored.matchesPath(ConfinedRoot.clean(source))) {
             warnings.add(

@@ -30,13 +30,13 @@ public final class Planner {
     static final String SCRATCH = "scratch";
     private static final String IMAGE = "docker-image://";
 
-    /** What the address of another build's result begins with; it is asked for like an image of that name. */
+    /** The address prefix of another build's result, which is resolved like an image name. */
     public static final String LINKED = "input://";
 
-    /** What the address of an image in a directory of the client begins with; it is asked for like an image too. */
+    /** The address prefix of an image in a client's OCI layout, which is resolved like an image name. */
     public static final String OCI_LAYOUT = "oci-layout://";
 
-    /** Arguments that need no ARG, reach programs only, and are forgotten. */
+    /** The predefined proxy arguments. They need no ARG, apply only to RUN commands, and are not stored. */
     private static final Set<String> PROXIES = Set.of(
             "HTTP_PROXY",
             "http_proxy",
@@ -69,9 +69,9 @@ public final class Planner {
     }
 
     /**
-     * Makes the plan.
+     * Plans a build.
      *
-     * @throws BuildException when the Dockerfile cannot be followed
+     * @throws BuildException if an instruction cannot be planned
      */
     public static BuildPlan plan(Dockerfile file, BuildRequest request, BaseImageResolver images)
             throws InterruptedException {
@@ -79,9 +79,9 @@ public final class Planner {
     }
 
     /**
-     * Makes one of several plans.
+     * Plans a build with linting, possibly as one of several platforms.
      *
-     * @param titles what the titles of its steps begin with, such as a platform and a blank
+     * @param titles a prefix for step titles, such as a platform followed by a space
      */
     public static BuildPlan plan(
             Dockerfile file, BuildRequest request, BaseImageResolver images, String titles, PlanLinter check)
@@ -89,7 +89,7 @@ public final class Planner {
         return new Planner(file, request, images, titles, check).plan();
     }
 
-    /** Plans for the warnings alone: every stage, unless a target is named. */
+    /** Plans only to collect lint warnings. Covers every stage unless the request has a target. */
     public static void checkAll(Dockerfile file, BuildRequest request, BaseImageResolver images, PlanLinter check)
             throws InterruptedException {
         Planner planner = new Planner(file, request, images, "", check);
@@ -142,7 +142,7 @@ public final class Planner {
                         () -> new BuildException("target stage \"" + wanted + "\" could not be found", LineRange.NONE));
     }
 
-    /** Finds a stage by name or number among the first ones; of those with one name the last counts. */
+    /** Finds a stage by name or index among the first {@code count} stages. The last of duplicate names wins. */
     private Optional<Stage> findStage(String name, int count) {
         List<Stage> stages = file.stages().subList(0, count);
         for (Stage stage : stages.reversed()) {
@@ -181,7 +181,7 @@ public final class Planner {
         globals.put(prefix + "VARIANT", parts.length > 2 ? parts[2] : "");
     }
 
-    /** Returns the value of an argument that was given, and notes that it was asked for. */
+    /** Returns a build argument's value, and marks the argument as used. */
     @Nullable
     String argument(String name) {
         if (request.arguments().containsKey(name)) {
@@ -190,12 +190,12 @@ public final class Planner {
         return request.arguments().get(name);
     }
 
-    /** Returns an argument that is meant for the builder itself. */
+    /** Returns a build argument that configures the builder itself. */
     Optional<String> builtInArgument(String name) {
         return Optional.ofNullable(argument(name)).filter(value -> !value.isEmpty());
     }
 
-    /** Whether an argument names a proxy, which no image remembers. */
+    /** Returns whether this is a predefined proxy argument, which is never stored in an image. */
     public static boolean isProxy(String name) {
         return PROXIES.contains(name);
     }
@@ -205,7 +205,7 @@ public final class Planner {
         return globals.get(name);
     }
 
-    /** Returns arguments that each program gets. */
+    /** Returns the proxy variables that every RUN command receives. */
     Map<String, String> proxies() {
         Map<String, String> proxies = new LinkedHashMap<>();
         request.arguments().forEach((name, value) -> {
@@ -265,7 +265,7 @@ public final class Planner {
         return plan;
     }
 
-    /** Returns what the client says that a name stands for. */
+    /** Returns the named context that overrides a stage or image name. */
     private Optional<BuildStep> context(String name, String platform, LineRange lines) throws InterruptedException {
         String found = "";
         for (Map.Entry<String, String> each : request.contexts().entrySet()) {
@@ -312,7 +312,7 @@ public final class Planner {
         return new BuildStep.NamedContext(address, new Label("[context " + name + "] load " + shown, name, lines));
     }
 
-    /** A number is the name of an image here. */
+    /** Ignores stage indexes, because in FROM a number is an image name. */
     private Optional<Stage> findStageByName(String base, int index) {
         return findStage(base, index).filter(found -> found.name().equalsIgnoreCase(base));
     }
@@ -331,7 +331,7 @@ public final class Planner {
         }
     }
 
-    /** Returns the files that {@code --from} means. */
+    /** Resolves {@code --from} to a named context, a stage or an image. */
     BuildStep resolveFrom(String name, Stage asking, LineRange lines) throws InterruptedException {
         if (name.indexOf('$') >= 0) {
             throw new BuildException(
@@ -358,7 +358,7 @@ public final class Planner {
         return new BuildStep.Base(image, new Label("FROM " + image.name(), "FROM " + name, lines));
     }
 
-    /** Reads what an image asks of those who build on it. */
+    /** Parses the ONBUILD triggers of a base image. */
     static List<Stage.Entry> parseTriggers(String image, List<String> instructions) {
         List<Stage.Entry> entries = new ArrayList<>();
         for (String instruction : instructions) {

@@ -18,7 +18,7 @@ public record RemoteUrl(String address, boolean isGit, String reference, String 
     private static final Pattern HTTP = Pattern.compile("(?i)https?://.+");
     private static final Pattern LOGIN = Pattern.compile("(?i)(https?|git|ssh)://[^/@\\s]*@");
 
-    /** Reads what may be an address. */
+    /** Parses a Git or HTTP URL. Empty for any other text. */
     public static Optional<RemoteUrl> parse(String text) {
         Matcher git = GIT.matcher(text);
         if (git.matches()) {
@@ -30,17 +30,17 @@ public record RemoteUrl(String address, boolean isGit, String reference, String 
         return HTTP.matcher(text).matches() ? Optional.of(new RemoteUrl(text, false, "", "")) : Optional.empty();
     }
 
-    /** Returns a text that may hold addresses, without what logs in there. */
+    /** Redacts the credentials of all URLs in a text. */
     public static String redactCredentials(String text) {
         return LOGIN.matcher(text).replaceAll("$1://xxxxx@");
     }
 
-    /** Returns an address for HTTP without what logs in there; with SSH a name belongs to the address. */
+    /** Removes the credentials from an HTTP URL. SSH URLs are unchanged, because they need the user name. */
     public static String stripUserInfo(String address) {
         return address.replaceFirst("(?i)^(https?://)[^/@]*@", "$1");
     }
 
-    /** Returns the name that the file has there. */
+    /** Returns the URL's last path segment, or "download" if that is not a usable file name. */
     public String fileName() {
         String path = address.replaceFirst("[?#].*", "").replaceFirst("(?i)^https?://[^/]*", "");
         String name = path.substring(path.lastIndexOf('/') + 1);

@@ -33,10 +33,10 @@ final class StagePlanner {
     private final ImageConfigDraft image;
     private final List<HistoryEntry> history;
 
-    /** What ENV and ARG have set; the later one wins. */
+    /** The variables set by ENV and ARG; the later instruction wins. */
     private final Map<String, String> variables;
 
-    /** What ARG has set, for the history; null for what was given no value. */
+    /** The ARG values, for the image history; null for an argument without a value. */
     private final Map<String, @Nullable String> arguments;
 
     private final List<BuildPlan.Instruction> instructions = new ArrayList<>();
@@ -71,7 +71,7 @@ final class StagePlanner {
                 + (int) entries.stream().filter(StagePlanner::createsLayer).count();
     }
 
-    /** Begins a stage where another ended. */
+    /** Starts a stage from the result of another stage. */
     static StagePlanner fromStage(Planner planner, Stage stage, String shownName, StagePlanner other) {
         ImageConfigDraft image = other.image.copy();
         List<Stage.Entry> triggers = Planner.parseTriggers("stage " + stage.base(), image.getStrings("OnBuild"));
@@ -89,7 +89,7 @@ final class StagePlanner {
                 other.files);
     }
 
-    /** Begins a stage without files. */
+    /** Starts a stage with an empty file system. */
     static StagePlanner fromScratch(Planner planner, Stage stage, String shownName, String platform) {
         String[] parts = platform.split("/", 3);
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
@@ -115,7 +115,7 @@ final class StagePlanner {
                 new BuildStep.Scratch(new Label(stage.text(), stage.text(), stage.lines())));
     }
 
-    /** Begins a stage with files that are no layer yet. */
+    /** Starts a stage by copying a named context into its first layer. */
     static StagePlanner fromContext(
             Planner planner, Stage stage, String shownName, String platform, BuildStep.NamedContext files) {
         StagePlanner begun = fromScratch(planner, stage, shownName, platform);
@@ -136,7 +136,6 @@ final class StagePlanner {
         return begun;
     }
 
-    /** Begins a stage with an image. */
     static StagePlanner fromImage(Planner planner, Stage stage, String shownName, BaseImage base) {
         ImageConfigDraft image = new ImageConfigDraft(base.config());
         List<Stage.Entry> triggers = Planner.parseTriggers(base.name(), image.getStrings("OnBuild"));
@@ -242,7 +241,7 @@ final class StagePlanner {
                 List<String> words = words(entrypoint.commandLine());
                 image.put("Entrypoint", words);
                 if (!ownCommand) {
-                    // The old arguments were for the old program.
+                    // The inherited CMD holds arguments for the previous entrypoint.
                     image.put("Cmd", null);
                 }
                 addHistory("ENTRYPOINT " + quoted(words));
@@ -257,12 +256,12 @@ final class StagePlanner {
                         .resolve(requested)
                         .normalize()
                         .toString();
-                // An absolute one is kept as it was typed.
+                // An absolute path is stored as written.
                 String shown = requested.startsWith("/") ? requested : path;
                 image.put("WorkingDir", shown);
                 Label label = nextLabel(entry.text(), lines);
                 if (path.equals("/")) {
-                    // It is always there.
+                    // The root directory always exists.
                     addHistory("WORKDIR /");
                 } else {
                     files = new BuildStep.Mkdir(files, path, image.getString("User"), label);
@@ -318,7 +317,7 @@ final class StagePlanner {
         return variables.get(name);
     }
 
-    /** Replaces variables by what they were before the instruction. */
+    /** Expands all pairs with the variable values from before the instruction. */
     private Map<String, String> expanded(List<KeyValue> pairs, LineRange lines) {
         Map<String, String> values = new LinkedHashMap<>();
         pairs.forEach(pair -> values.put(expand(pair.name(), lines), expand(pair.text(), lines)));
@@ -381,7 +380,7 @@ final class StagePlanner {
                 .toString());
     }
 
-    /** Returns a number as Go shows it where a letter is wanted, which is how BuildKit writes the retries. */
+    /** Formats a number as a Go character literal, which is how BuildKit writes the retries in the history. */
     private static String character(int number) {
         int named = "\u0007\b\t\n\u000b\f\r".indexOf(number);
         if (named >= 0) {
@@ -562,7 +561,7 @@ final class StagePlanner {
 
     private String expandHeredoc(Heredoc heredoc, LineRange lines) {
         try {
-            // Whatever the Dockerfile says of its own lines.
+            // Heredocs always use the backslash, regardless of the escape directive.
             return ShellExpansion.expandHeredoc(heredoc.content(), '\\', name -> variable(name, lines));
         } catch (IllegalArgumentException e) {
             throw new BuildException(String.valueOf(e.getMessage()), lines);

@@ -89,7 +89,7 @@ final class DockerfilePropertiesTest {
         }
     }
 
-    /** The same instructions, however they are spread over lines, mean the same. */
+    /** Line layout does not change the parsed instructions. */
     @Property(tries = 500, seed = SEED)
     void ignoresFormatting(@ForAll Random random) {
         StringBuilder plain = new StringBuilder("FROM bb\n");
@@ -129,7 +129,7 @@ final class DockerfilePropertiesTest {
                 .ofMaxSize(8)
                 .map(parts -> {
                     String pattern = String.join("", parts);
-                    // Three stars are read in another way than two and one.
+                    // Three stars do not parse the same as ** followed by *.
                     return pattern.replaceAll("\\*{3,}", "**");
                 });
     }

@@ -178,7 +178,7 @@ final class DockerfileTest {
                 .containsExactly("b", "!c", "#d", "*");
     }
 
-    /** Which of the files are left, as tried with dockerd. */
+    /** Each row lists patterns and the files that remain, as observed with dockerd. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             * !a/k, a/k

@@ -60,10 +60,10 @@ public final class CacheBackends {
     }
 
     /**
-     * Reads what the client wants. An unsupported cache with {@code ignore-error=true} fails only its own step.
+     * Parses the cache options. An unsupported cache with {@code ignore-error=true} fails only its own step.
      *
-     * @param imports as the option {@code cache-imports} has them, or empty
-     * @throws EngineException when a type or an option is not supported
+     * @param imports the value of the {@code cache-imports} option, or empty
+     * @throws EngineException if a type or an option is not supported
      */
     public CacheBackends(String imports, List<CacheOption> exports) {
         try {
@@ -118,7 +118,7 @@ public final class CacheBackends {
         }
     }
 
-    /** Finds out which steps there are; a cache that is not there yet is shown and is no failure. */
+    /** Imports the records of all caches. A missing cache is reported in the progress but does not fail the build. */
     public ExternalCache importAll(Images images, Exporters.ClientAccess build, StatusFeed feed)
             throws InterruptedException {
         ExternalCache steps = new ExternalCache();
@@ -139,7 +139,7 @@ public final class CacheBackends {
                 steps.close();
                 throw e;
             } catch (Exception e) {
-                // The step above says it.
+                // Already reported in the import's progress vertex.
             }
         }
         return steps;
@@ -161,7 +161,7 @@ public final class CacheBackends {
         }
     }
 
-    /** Whether steps are wanted that are not in the image. */
+    /** Returns whether any cache also exports layers that are not part of the image ({@code mode=max}). */
     public boolean exportsAllLayers() {
         return to.stream().anyMatch(Cache::exportsAllLayers);
     }

@@ -24,7 +24,7 @@ record ExportAnnotations(Map<String, String> options) {
         return of("manifest", platform::equals);
     }
 
-    /** Returns those of a manifest's entry in the index. */
+    /** Returns the annotations for a manifest's descriptor in the index. */
     Map<String, String> forDescriptor(OciPlatform platform) {
         return of("manifest-descriptor", platform::equals);
     }

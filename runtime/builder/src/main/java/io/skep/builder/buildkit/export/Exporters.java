@@ -64,7 +64,7 @@ public final class Exporters {
 
     private static final Set<String> FLAGS = Set.of(SPLIT, PUSH, INSECURE, STORE, CANONICAL, TAR, INLINE_ATTESTATION);
 
-    /** Further options. All but the first two are applied by the client, or ask for what always holds here. */
+    /** Other accepted options. All but the first two are applied by the client, or request what Skep always does. */
     private static final Set<String> OPTIONS = Set.of(
             "name",
             FrontendOptions.SOURCE_DATE_EPOCH,
@@ -107,11 +107,11 @@ public final class Exporters {
     }
 
     /**
-     * Reads what is wanted.
+     * Parses the requested exporters.
      *
      * @param forNodes whether the caller is another node rather than a user
-     * @param asSeveral whether the result for one platform has the form of that for several
-     * @throws EngineException when an exporter or an option is not supported
+     * @param asSeveral whether a single-platform result uses the multi-platform layout
+     * @throws EngineException if an exporter or an option is not supported
      */
     public Exporters(List<Exporter> exporters, boolean forNodes, boolean asSeveral) {
         this.forceMultiPlatform = asSeveral;
@@ -199,7 +199,7 @@ public final class Exporters {
 
     // ---- files
 
-    /** Mounts the files; those of several platforms each in a folder such as linux_arm64. */
+    /** Mounts the result. With several platforms, each gets a subdirectory such as linux_arm64. */
     private MountedRoot open(Output output, List<Result> all, BuildWorkspace workspace)
             throws IOException, InterruptedException {
         if (all.size() == 1 && !forceMultiPlatform && !output.options().flag(SPLIT, false)) {
@@ -388,15 +388,17 @@ public final class Exporters {
             digest = target.digest();
         }
         if (!hasIndex(output, all) && output.options().flag(STORE, true)) {
-            // Tools read the image from these lines.
+            // Tools parse the image ID and names from these lines.
             feed.reportStatus(TO_IMAGE, "writing image " + id(all.getFirst()), 0);
             names.forEach(name -> feed.reportStatus(TO_IMAGE, "naming to " + name, 0));
         }
-        // Compose takes it for the image's id here; of one that was pushed the registry's name for it is wanted.
+        // Compose uses this value as the local image ID. For a pushed image, clients expect the registry digest.
         return response(output, all, output.isPushed() || hasIndex(output, all) ? digest : id(all.getFirst()));
     }
 
-    /** Whether it is the usual single image, for which an unchanged rebuild writes nothing. */
+    /**
+     * Returns whether the output is a single image with default options, for which an unchanged rebuild writes nothing.
+     */
     private boolean isPlain(Output output, List<Result> all) {
         return !hasIndex(output, all)
                 && !isAttested(output, all)

@@ -57,7 +57,7 @@ final class ImageWriter {
         this.format = format;
     }
 
-    /** Returns all blobs of what was written, each after those that it refers to. */
+    /** Returns all written blobs, each after the blobs that it refers to. */
     List<ContentDescriptor> blobs() {
         return List.copyOf(blobs.values());
     }
@@ -131,7 +131,7 @@ final class ImageWriter {
         return write(mediaType, index, entries);
     }
 
-    /** Returns a blob as its parent lists it. */
+    /** Returns a blob's descriptor for its manifest or index. */
     static ContentDescriptor entry(
             ContentDescriptor blob, Map<String, String> annotations, Optional<OciPlatform> platform) {
         return new ContentDescriptor(blob.mediaType(), blob.digest(), blob.size(), annotations, platform);

@@ -28,7 +28,7 @@ public final class Provenance {
     public static final String ATTEST = "attest:";
     private static final String OPTION = ATTEST + "provenance";
 
-    /** What buildx adds to every build. It would give each build of the same image another digest. */
+    /** The default that buildx adds to every build. Ignored, because it would change the digest on each rebuild. */
     private static final String NOT_REQUESTED = "mode=min,inline-only=true";
 
     private static final String BUILD_TYPE = "https://mobyproject.org/buildkit@v1";

@@ -24,10 +24,10 @@ public final class BuildKitErrors {
     private BuildKitErrors() {}
 
     /**
-     * Returns a failure as gRPC carries it.
+     * Converts a failure to a gRPC error.
      *
-     * @param file name of the Dockerfile
-     * @param text of the Dockerfile
+     * @param file the Dockerfile's name
+     * @param text the Dockerfile's content
      */
     public static StatusRuntimeException of(BuildException failure, String file, String text) {
         Status.Builder status = Status.newBuilder().setCode(UNKNOWN).setMessage(failure.message());
@@ -59,7 +59,7 @@ public final class BuildKitErrors {
                 Status.newBuilder().setCode(UNKNOWN).setMessage(text).build());
     }
 
-    /** Returns lines as clients mark them: one range for each. */
+    /** Returns one source range per line, for clients to highlight. */
     static List<Object> ranges(LineRange lines) {
         List<Object> ranges = new ArrayList<>();
         for (int line = lines.first(); line <= lines.last(); line++) {

@@ -32,7 +32,7 @@ public record FrontendOptions(Map<String, String> options) {
     /** Specific to Skep. As a frontend option it is passed on to remote build nodes. */
     private static final String NO_HOST_NETWORK = "skep.no-host-network";
 
-    /** Returns the same with what a user has not allowed. */
+    /** Returns a copy that records the entitlements that the user has not granted. */
     public FrontendOptions withEntitlements(List<String> entitlements) {
         Map<String, String> all = new LinkedHashMap<>(options);
         if (!entitlements.contains(HOST_NETWORK)) {
@@ -41,7 +41,7 @@ public record FrontendOptions(Map<String, String> options) {
         return new FrontendOptions(all);
     }
 
-    /** Returns the same with the {@code source-date-epoch} of the exporters as the build argument of that name. */
+    /** Returns a copy with the exporters' {@code source-date-epoch} as the SOURCE_DATE_EPOCH build argument. */
     public FrontendOptions withSourceDateEpoch(List<Exporter> exporters) {
         Map<String, String> all = new LinkedHashMap<>(options);
         for (Exporter each : exporters) {
@@ -60,7 +60,7 @@ public record FrontendOptions(Map<String, String> options) {
         return options.getOrDefault(name, "");
     }
 
-    /** Whether a build argument that is meant for the builder itself is switched on. */
+    /** Returns whether a built-in boolean build argument is true. */
     public boolean isEnabled(String argument) {
         return get(BUILD_ARGUMENT + argument).matches("(?i)1|t|true");
     }
@@ -73,7 +73,7 @@ public record FrontendOptions(Map<String, String> options) {
         return options.containsKey(REQUEST);
     }
 
-    /** Returns which warnings count; the command line wins over the Dockerfile. */
+    /** Returns the lint settings. The build argument overrides the Dockerfile's check directive. */
     public String checkSettings(Dockerfile file) {
         return options.getOrDefault(
                 BUILD_ARGUMENT + "BUILDKIT_DOCKERFILE_CHECK", file.directives().getOrDefault("check", ""));
@@ -85,7 +85,7 @@ public record FrontendOptions(Map<String, String> options) {
                 || (!stages.isEmpty() && Stream.of(stages.split(",", -1)).noneMatch(stage::equalsIgnoreCase));
     }
 
-    /** Returns the platforms that are wanted, each once; the empty one is that of this host. */
+    /** Returns the distinct target platforms. An empty string means the host platform. */
     public List<String> platforms() {
         return Stream.of(get("platform").split(",", -1))
                 .map(String::strip)
@@ -93,7 +93,7 @@ public record FrontendOptions(Map<String, String> options) {
                 .toList();
     }
 
-    /** Refuses by name what Skep cannot do. */
+    /** Rejects an unsupported frontend or frontend request with an error that names it. */
     public void requireSupported() {
         if (isCheck() && !get(REQUEST).equals(LintResult.REQUEST)) {
             throw EngineException.invalid("frontend request " + get(REQUEST) + " is not supported: only --check is");
@@ -104,7 +104,7 @@ public record FrontendOptions(Map<String, String> options) {
         }
     }
 
-    /** Refuses a Dockerfile that takes the host's network without the user's word. */
+    /** Rejects a plan that uses the host network without the network.host entitlement. */
     public void requireEntitlements(BuildPlan plan) {
         for (BuildStep step : plan.steps()) {
             if (step instanceof BuildStep.Run run

@@ -33,7 +33,7 @@ public final class LintResult {
         return Map.of("ranges", BuildKitErrors.ranges(lines));
     }
 
-    /** Checks a Dockerfile; returns the parts that clients read, by their names. */
+    /** Lints a Dockerfile, and returns the result metadata for the client. */
     public static Map<String, ByteString> of(
             String text, FrontendOptions options, BaseImageResolver bases, List<String> ignored)
             throws InterruptedException {

@@ -44,7 +44,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     private final BuildWorkspace workspace;
     private final RemoteFetcher remote;
 
-    /** Where the context is fetched from; empty for a folder of the client's. */
+    /** The context URL; empty for a client directory. */
     private final String address;
 
     private final boolean keepsGit;
@@ -54,7 +54,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     private final Map<Path, String> versions = new ConcurrentHashMap<>();
     private List<String> ignored = List.of();
 
-    /** Why the context did not come; it is not asked for again by each step. */
+    /** The error of a failed context transfer, kept so that later steps do not retry it. */
     private @Nullable IOException failure;
 
     private volatile List<BuildPlan> plans = List.of();
@@ -65,7 +65,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
         ClientSession session() throws IOException, InterruptedException;
     }
 
-    /** @param address where the context is fetched from; empty for a folder of the client's */
+    /** @param address the context URL; empty for a client directory */
     public SessionContext(
             SessionSupplier client, StatusFeed feed, BuildWorkspace bench, String address, boolean keepsGit) {
         this.keepsGit = keepsGit;
@@ -79,7 +79,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     /**
      * Reads the Dockerfile.
      *
-     * @param place folder of the client's that it is in; empty when it is in the context
+     * @param place the name of the client directory that contains it; empty if it is in the context
      */
     public String readDockerfile(String place, String name) throws Exception {
         if (!address.isEmpty()) {
@@ -109,7 +109,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
         return text.get();
     }
 
-    /** Returns the patterns of what is left out of the context. */
+    /** Returns the context's .dockerignore patterns. */
     public List<String> ignorePatterns() {
         return ignored;
     }
@@ -134,7 +134,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     }
 
     /**
-     * Says what will be needed.
+     * Sets the plans that determine which paths are transferred.
      *
      * @param alone whether no part of the build runs on another node
      */
@@ -232,7 +232,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
         return directory;
     }
 
-    /** Lets other builds have the copies. */
+    /** Releases the cached directories for other builds. */
     @Override
     public synchronized void close() throws IOException {
         for (BuildWorkspace.CacheDirectory each : kept) {

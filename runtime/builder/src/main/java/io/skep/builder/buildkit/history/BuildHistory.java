@@ -128,7 +128,7 @@ public final class BuildHistory {
         return BuildHistoryEvent.newBuilder().setType(type).setRecord(record).build();
     }
 
-    /** A client makes the reference up, so it is no name for a file. */
+    /** Hashes the reference, because the client chooses it and it is not safe as a file name. */
     private Path file(String reference) {
         return directory.resolve(
                 Digests.of(reference.getBytes(StandardCharsets.UTF_8)).substring("sha256:".length()));
@@ -145,7 +145,7 @@ public final class BuildHistory {
 
     private Optional<BuildRecord> record(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
-            // One that was cut off while it was written has another name.
+            // Skip the temporary file of an interrupted write, whose name does not match its record.
             return Optional.ofNullable(BuildRecord.parseDelimitedFrom(in))
                     .filter(record -> file(record.getRef()).equals(file));
         } catch (IOException e) {

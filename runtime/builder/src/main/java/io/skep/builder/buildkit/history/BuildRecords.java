@@ -36,7 +36,7 @@ public final class BuildRecords {
         return record.build();
     }
 
-    /** Returns the value of a build option without anything that could log in. */
+    /** Returns a build option's value with credentials redacted. */
     public static String redacted(String option, String value) {
         return isSecret(option) ? "xxxxx" : sanitize(value);
     }

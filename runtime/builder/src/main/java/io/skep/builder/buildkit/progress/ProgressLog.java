@@ -41,7 +41,7 @@ public final class ProgressLog {
         }
     }
 
-    /** Notes that a step is given secrets, which it could print in any form. */
+    /** Marks a step that receives secrets, which it could print in any form. */
     void withholdLogs(String vertex) {
         withSecrets.add(vertex);
     }
@@ -50,7 +50,7 @@ public final class ProgressLog {
         return List.copyOf(responses.values());
     }
 
-    /** Returns what may be written to a disk. */
+    /** Returns the messages that are safe to persist. */
     public List<StatusResponse> withoutSecrets() {
         Set<String> noted = new HashSet<>();
         List<StatusResponse> kept = new ArrayList<>();

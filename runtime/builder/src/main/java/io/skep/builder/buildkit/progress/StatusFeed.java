@@ -42,7 +42,7 @@ public final class StatusFeed implements BuildProgress {
     private final Map<String, Vertex> vertexes = new HashMap<>();
     private final Map<String, Integer> logBytes = new HashMap<>();
 
-    /** Keeps steps of one title apart where a client shows several builds together. */
+    /** Distinguishes steps with the same title when a client shows several builds together. */
     private final String build = UUID.randomUUID().toString();
 
     private boolean ended;
@@ -84,7 +84,7 @@ public final class StatusFeed implements BuildProgress {
         return log.withoutSecrets();
     }
 
-    /** Shows a warning under the work of a title. */
+    /** Attaches a warning to the vertex with the given title. */
     public void warn(String title, LintWarnings.Warning warning) {
         LintRule rule = warning.rule();
         publish(StatusResponse.newBuilder()
@@ -98,7 +98,7 @@ public final class StatusFeed implements BuildProgress {
                 .build());
     }
 
-    /** Shows a finished part of the work of a title, with its bytes unless they are 0. */
+    /** Reports a completed status line under the vertex with the given title. A byte count of 0 is not shown. */
     public void reportStatus(String title, String part, long bytes) {
         Timestamp now = now();
         publish(StatusResponse.newBuilder()
@@ -157,7 +157,7 @@ public final class StatusFeed implements BuildProgress {
                 .build();
     }
 
-    /** Shows work under a title while it is done. */
+    /** Runs an operation, and reports it as a progress vertex with the given title. */
     public <T> T runAsVertex(String title, Work<T> work) throws Exception {
         String digest = digest(title);
         begin(digest, title);

@@ -9,19 +9,19 @@ import java.util.Map;
 
 /** The other cluster nodes, which build for the platforms that this node cannot run natively. */
 public interface BuildNodes {
-    /** Returns the platforms whose programs any of them runs. */
+    /** Returns the platforms that at least one of the nodes can run. */
     List<OciPlatform> platforms();
 
-    /** Returns those that run programs of all these platforms, the best first. */
+    /** Returns the nodes that can run all these platforms, best first. */
     List<BuildNode> supporting(Collection<OciPlatform> platforms);
 
     /** A node whose builder is reachable over the BuildKit protocol. */
     interface BuildNode {
-        /** Returns what users call it. */
+        /** Returns the node's display name. */
         String name();
 
         /**
-         * Opens one of its doors for clients.
+         * Connects to one of the node's BuildKit endpoints.
          *
          * @param path /grpc or /session
          * @throws IOException if the node is unreachable or does not serve the endpoint

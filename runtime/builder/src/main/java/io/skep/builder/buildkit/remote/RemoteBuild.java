@@ -104,10 +104,10 @@ final class RemoteBuild {
     }
 
     /**
-     * Builds.
+     * Builds one platform on a node.
      *
-     * @param platform as the client wants it
-     * @param options of the client, for one platform or several
+     * @param platform the platform as the client specified it
+     * @param options the client's frontend options, which may list several platforms
      * @throws NodeLostException if the node becomes unreachable
      * @throws StatusRuntimeException if the remote build fails, with the error to return to the client
      */
@@ -152,7 +152,7 @@ final class RemoteBuild {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            // What goes wrong in a build has this code.
+            // Build failures have this code.
             if (e.getStatus().getCode() == Status.Code.UNKNOWN) {
                 throw e;
             }
@@ -207,7 +207,7 @@ final class RemoteBuild {
         try {
             GrpcBridge.toServer(session, relay.address(), loops);
         } catch (IOException e) {
-            // The node is unreachable; the calls of its build fail with that.
+            // The node is unreachable, which the build's gRPC calls report.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -235,7 +235,7 @@ final class RemoteBuild {
                         new Observer<>() {
                             @Override
                             public void onNext(SolveResponse answer) {
-                                // The image came before.
+                                // The image has already arrived through the session.
                             }
 
                             @Override
@@ -283,7 +283,7 @@ final class RemoteBuild {
         }
         Builder.Result built = fetch(node, image.descriptor());
         image.release().run();
-        // It has cleared away by then, secrets before all; or is lost, which does no harm any more.
+        // Wait until the node has cleaned up, especially its secrets. Losing the node is harmless at this point.
         var _ = over.join();
         return built;
     }
@@ -291,12 +291,12 @@ final class RemoteBuild {
     private abstract static class Observer<T> implements StreamObserver<T> {
         @Override
         public void onError(Throwable failure) {
-            // Another call says it.
+            // The Solve call reports failures.
         }
 
         @Override
         public void onCompleted() {
-            // Another call says it.
+            // The Solve call reports completion.
         }
     }
 

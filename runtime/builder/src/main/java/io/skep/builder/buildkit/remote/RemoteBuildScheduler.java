@@ -45,7 +45,7 @@ public final class RemoteBuildScheduler {
                     // On the remote node, BUILDPLATFORM is that node's platform.
                     : nodes.supporting(runPlatforms(file, request.asNativeBuild()));
         } catch (BuildException e) {
-            // The plan that is made with the images says it.
+            // Planning with the real base images reports the error.
             return List.of();
         }
     }
@@ -89,7 +89,7 @@ public final class RemoteBuildScheduler {
     /**
      * Builds on the first node, and fails over to the next if it becomes unreachable.
      *
-     * @param options of the client, for one platform or several
+     * @param options the client's frontend options, which may list several platforms
      */
     public Builder.Result build(
             List<BuildNode> nodesToTry,
@@ -107,7 +107,7 @@ public final class RemoteBuildScheduler {
                     try {
                         return new Outcome(build.runOn(node, platform, options), null);
                     } catch (StatusRuntimeException e) {
-                        // The step that failed shows it.
+                        // The failed step already shows the error.
                         return new Outcome(null, e);
                     }
                 });

@@ -49,14 +49,14 @@ final class SessionRelay implements AutoCloseable {
     @FunctionalInterface
     interface ResultListener {
         /**
-         * Takes the image over.
+         * Receives the image's descriptor.
          *
          * @param taken releases the image on the remote node
          */
         void onResult(String descriptor, Runnable taken);
     }
 
-    /** @param upload what the client gave on its standard input, if it did */
+    /** @param upload the file with the context from the client's standard input, if there was one */
     SessionRelay(Channel client, Path upload, ResultListener made, EventLoopGroup loops) throws IOException {
         this.client = client;
         this.upload = upload;
@@ -66,7 +66,7 @@ final class SessionRelay implements AutoCloseable {
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .directExecutor()
-                // gRPC sets it for each connection, and Netty warns that this kind has no such option.
+                // gRPC sets this option on every connection, and Netty warns that local channels lack it.
                 .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .fallbackHandlerRegistry(new HandlerRegistry() {

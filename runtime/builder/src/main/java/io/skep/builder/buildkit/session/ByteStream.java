@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A bidirectional byte stream. */
 public interface ByteStream {
-    /** Waits for the next bytes; null when no more come. */
+    /** Blocks until bytes arrive. Returns null at the end of the stream. */
     byte @Nullable [] read() throws IOException, InterruptedException;
 
-    /** Sends bytes and returns when the connection took them. */
+    /** Sends bytes, and blocks until the connection has accepted them. */
     void write(byte[] bytes) throws IOException, InterruptedException;
 }

@@ -54,7 +54,7 @@ public final class ClientContentStore {
     /** An image for one platform. */
     public record Image(String manifestDigest, String id, OciJson configuration, List<ContentDescriptor> layers) {}
 
-    /** Reads the image behind a manifest, or the one for a platform behind an index. */
+    /** Reads the image with a manifest digest, or selects the platform's image if the digest is an index. */
     public Image image(String digest, OciPlatform platform) throws IOException {
         String current = digest;
         for (int depth = 0; depth <= INDEX_DEPTH_MAX; depth++) {

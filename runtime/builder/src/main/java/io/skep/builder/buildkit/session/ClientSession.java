@@ -56,7 +56,7 @@ public final class ClientSession implements AutoCloseable {
     private static final Duration SECRET_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration CREDENTIALS_TIMEOUT = Duration.ofSeconds(20);
 
-    /** The same call as for archives: a client that wants a folder speaks otherwise in it. */
+    /** The same gRPC method as for archives, but with file sync packets, as clients expect for a directory output. */
     private static final MethodDescriptor<Packet, Packet> SEND_PACKETS = FileSyncGrpc.getDiffCopyMethod().toBuilder()
             .setFullMethodName(FileSendGrpc.getDiffCopyMethod().getFullMethodName())
             .build();
@@ -65,7 +65,7 @@ public final class ClientSession implements AutoCloseable {
     private final io.netty.channel.Channel bridge;
     private final ManagedChannel channel;
 
-    /** @param sharedKey what all builds of one folder of the client have in common; others may have it, too */
+    /** @param sharedKey the same for all builds of one client directory, but not necessarily unique to it */
     public ClientSession(String sharedKey, ByteStream stream, EventLoopGroup loops) throws InterruptedException {
         this.sharedKey = sharedKey;
         bridge = GrpcBridge.toClient(stream, loops);
@@ -77,7 +77,7 @@ public final class ClientSession implements AutoCloseable {
         return NettyChannelBuilder.forAddress(bridge.localAddress())
                 .channelType(LocalChannel.class)
                 .eventLoopGroup(loops)
-                // gRPC sets it for each connection, and Netty warns that this kind has no such option.
+                // gRPC sets this option on every connection, and Netty warns that local channels lack it.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
                 .overrideAuthority("localhost")
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
@@ -88,11 +88,11 @@ public final class ClientSession implements AutoCloseable {
     }
 
     /**
-     * Brings files.
+     * Syncs a client directory into a local one.
      *
-     * @param place of the client's, such as context
+     * @param place the name of the client directory, such as context
      * @param options followpaths or exclude-patterns
-     * @param before what is in the folder, if that is known
+     * @param before the state of the local directory, if known
      */
     public FileReceiver.Received receive(
             String place, Map<String, List<String>> options, Path directory, Optional<LocalSourceCopy.State> before)
@@ -124,7 +124,7 @@ public final class ClientSession implements AutoCloseable {
         return sharedKey;
     }
 
-    /** Brings the archive that the client was given on its standard input. */
+    /** Downloads the archive that the client reads from its standard input. */
     public void receiveUpload(String name, Path file) throws IOException, InterruptedException {
         Metadata headers = new Metadata();
         headers.put(metadataKey("urlpath"), "/" + name);
@@ -170,7 +170,7 @@ public final class ClientSession implements AutoCloseable {
                 CallOptions.DEFAULT);
     }
 
-    /** Sends what is in a folder to where the client wants it. */
+    /** Sends a directory's contents to the client's destination for an exporter. */
     public void send(int exporter, Path directory) throws IOException, InterruptedException {
         BlockingClientCall<Packet, Packet> call = ClientCalls.blockingBidiStreamingCall(
                 exporterChannel(exporter, Map.of()), SEND_PACKETS, CallOptions.DEFAULT);
@@ -189,7 +189,7 @@ public final class ClientSession implements AutoCloseable {
         void write(OutputStream out) throws IOException, InterruptedException;
     }
 
-    /** Sends an archive to where the client wants it. */
+    /** Sends an archive to the client's destination for an exporter. */
     public void send(int exporter, Map<String, String> told, ArchiveWriter writer)
             throws IOException, InterruptedException {
         BlockingClientCall<Piece, Piece> call = ClientCalls.blockingBidiStreamingCall(
@@ -200,7 +200,7 @@ public final class ClientSession implements AutoCloseable {
             out.flush();
             call.halfClose();
             while (call.read() != null) {
-                // The client says nothing but that it has all.
+                // Wait for the client to end the call, which confirms receipt.
             }
             complete = true;
         } catch (StatusException e) {
@@ -263,7 +263,7 @@ public final class ClientSession implements AutoCloseable {
         }
     }
 
-    /** Returns what calls the client. */
+    /** Returns the gRPC channel to the client. */
     public Channel channel() {
         return channel;
     }
@@ -272,7 +272,7 @@ public final class ClientSession implements AutoCloseable {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
-    /** Asks how the client logs in at a registry; both texts are empty when it does not. */
+    /** Requests the client's credentials for a registry. Both fields are empty if it has none. */
     public CredentialsResponse credentials(String host) {
         try {
             return AuthGrpc.newBlockingStub(channel)
@@ -283,7 +283,7 @@ public final class ClientSession implements AutoCloseable {
         }
     }
 
-    /** Asks for a secret; a client that has none of that name gives none. */
+    /** Requests a secret. Empty if the client has none with that ID. */
     public Optional<byte[]> secret(String id) throws IOException {
         try {
             return Optional.of(SecretsGrpc.newBlockingStub(channel)

@@ -15,7 +15,7 @@ public final class ClientSessions {
 
     private final Map<String, CompletableFuture<ClientSession>> byId = new ConcurrentHashMap<>();
 
-    /** Returns a session that is there or will be. */
+    /** Returns a future that completes when the session connects. */
     public CompletableFuture<ClientSession> get(String id) {
         if (byId.size() > SESSIONS_MAX) {
             throw new IllegalStateException("too many build sessions: the limit is " + SESSIONS_MAX);
@@ -27,7 +27,7 @@ public final class ClientSessions {
         byId.remove(id);
     }
 
-    /** Waits no more for a session: the client of a short build may be done before it has offered one. */
+    /** Stops waiting for a session. A short build may finish before its client has opened one. */
     public void abandon(String id) {
         byId.computeIfPresent(id, (_, session) -> session.isDone() ? session : null);
     }

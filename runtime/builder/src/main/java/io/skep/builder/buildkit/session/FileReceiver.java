@@ -78,16 +78,16 @@ public final class FileReceiver {
     }
 
     /**
-     * Brings all files.
+     * Receives all files.
      *
-     * @param before what is in the folder, if that is known
+     * @param before the state of the local directory, if known
      */
     Received receive(Optional<LocalSourceCopy.State> before) throws IOException, StatusException, InterruptedException {
         Files.createDirectories(directory);
         try {
             transfer();
         } catch (IOException e) {
-            // Half a copy must not keep a disk full.
+            // Delete the partial copy, which could otherwise keep the disk full.
             listed.clear();
             deleteUnlisted(directory, "");
             throw e;
@@ -139,7 +139,7 @@ public final class FileReceiver {
                 } else {
                     listing = false;
                 }
-                // Many at once, so that they travel together.
+                // Request files in batches, so that the requests are sent together.
                 if (requested.size() <= REQUESTS_MAX / 2 && (!listing || pending.size() >= REQUESTS_MAX / 2)) {
                     requestFiles();
                 }
@@ -158,7 +158,7 @@ public final class FileReceiver {
         if (id == FILES_MAX) {
             throw new IOException("too many files in build context: the limit is " + FILES_MAX);
         }
-        // Or a folder could become a link, and lead what is said to be in it elsewhere.
+        // A duplicate could replace a directory with a symbolic link, and redirect the files listed below it.
         if (!listed.add(name)) {
             throw new IOException("client sent a duplicate path: " + name);
         }
@@ -195,7 +195,7 @@ public final class FileReceiver {
         return name.substring(0, Math.max(0, name.lastIndexOf('/')));
     }
 
-    /** Returns where a file belongs; the folder it is in came before it. */
+    /** Validates and resolves a received path. Its parent directory must already have been listed. */
     private Path resolve(String name) throws IOException {
         int slash = name.lastIndexOf('/');
         if (NO_NAMES.contains(name.substring(slash + 1)) || name.startsWith("/") || name.indexOf('\0') >= 0) {
@@ -207,7 +207,7 @@ public final class FileReceiver {
         return directory.resolve(FileNames.path(name));
     }
 
-    /** Whether a file is the client's. */
+    /** Returns whether the local file's metadata matches the client's. */
     private static boolean isSame(Path path, TreeArchive.Status here, Stat stat) throws IOException {
         if (!here.modified().toInstant().equals(modified(stat))) {
             return false;

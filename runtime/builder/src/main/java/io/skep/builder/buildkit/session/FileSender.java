@@ -34,7 +34,7 @@ final class FileSender {
 
     private final BlockingClientCall<Packet, Packet> call;
 
-    /** Those that can be asked for, by their place in the list. */
+    /** The files that the client can request, by their index in the listing. */
     private final Map<Integer, Path> files = new HashMap<>();
 
     private final Map<Inode, String> linked = new HashMap<>();
@@ -46,7 +46,7 @@ final class FileSender {
 
     void send(Path directory) throws IOException, StatusException, InterruptedException {
         list(directory, "");
-        // The end of the list is an empty one.
+        // An empty packet ends the listing.
         call.write(Packet.getDefaultInstance());
         Packet packet = call.read();
         while (packet != null && packet.getType() != Packet.Type.FIN) {

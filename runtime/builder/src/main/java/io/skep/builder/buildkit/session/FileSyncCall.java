@@ -25,7 +25,7 @@ final class FileSyncCall implements FileReceiver.Sender, AutoCloseable {
 
     private final ClientCall<Packet, Packet> call;
 
-    /** The end is an empty one. */
+    /** Received packets. An empty element marks the end of the call. */
     private final BlockingQueue<Optional<Packet>> come = new LinkedBlockingQueue<>();
 
     private volatile Status end = Status.OK;

@@ -21,7 +21,7 @@ final class GoFileMode {
 
     private GoFileMode() {}
 
-    /** Sockets are nothing without who listens. */
+    /** Excludes sockets, which are useless without their listening process. */
     static boolean isTransferable(Status status) {
         return status.isDirectory() || status.isFile() || status.isLink() || special(status) != 0;
     }
@@ -43,7 +43,7 @@ final class GoFileMode {
         return mode | (status.isDirectory() ? DIRECTORY : status.isLink() ? LINK : special(status));
     }
 
-    /** Returns the permission bits as Linux has them. */
+    /** Converts a Go file mode to Linux permission bits. */
     static int permissions(int mode) {
         return (mode & 0777)
                 | ((mode & SET_USER) == 0 ? 0 : 04000)

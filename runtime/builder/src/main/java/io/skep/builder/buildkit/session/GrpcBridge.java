@@ -24,7 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  * <p>Data for the client is read one chunk at a time, so a slow client applies backpressure to gRPC.
  */
 public final class GrpcBridge extends ChannelInboundHandlerAdapter {
-    /** As nothing is read that is empty, it can stand for the end. */
+    /** Reads never return an empty chunk, so one can mark the end of the stream. */
     private static final int END_LENGTH = 0;
 
     private static final int TOGETHER_BYTES = 64 << 10;
@@ -36,7 +36,7 @@ public final class GrpcBridge extends ChannelInboundHandlerAdapter {
         this.stream = stream;
     }
 
-    /** Connects a client to a gRPC server in this process; returns when either is gone. */
+    /** Connects a client to an in-process gRPC server. Returns when either side disconnects. */
     public static void toServer(ByteStream stream, LocalAddress server, EventLoopGroup loops)
             throws IOException, InterruptedException {
         GrpcBridge bridge = new GrpcBridge(stream);
@@ -51,7 +51,7 @@ public final class GrpcBridge extends ChannelInboundHandlerAdapter {
         bridge.pump(channel);
     }
 
-    /** Lets one gRPC channel of this process reach a client; the place to connect to is the channel's local address. */
+    /** Exposes a client connection to one in-process gRPC channel, which connects to the result's local address. */
     public static Channel toClient(ByteStream stream, EventLoopGroup loops) throws InterruptedException {
         return new ServerBootstrap()
                 .group(loops)

@@ -9,7 +9,7 @@ import io.skep.buildkit.control.SessionBytes;
  * own session, so this one only completes the HTTP/2 handshake, without which the client prints an error.
  */
 public final class SharedSession implements StreamObserver<SessionBytes> {
-    /** HTTP/2's preface, and a frame of settings without any. */
+    /** The HTTP/2 connection preface and an empty SETTINGS frame. */
     private static final ByteString GREETING = ByteString.copyFromUtf8("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
             .concat(ByteString.fromHex("000000040000000000"));
 
@@ -22,12 +22,12 @@ public final class SharedSession implements StreamObserver<SessionBytes> {
 
     @Override
     public void onNext(SessionBytes bytes) {
-        // Its settings, which matter only to one who calls.
+        // The client's HTTP/2 settings are ignored, because this session makes no calls.
     }
 
     @Override
     public void onError(Throwable failure) {
-        // The client is gone, and nothing was held for it.
+        // The client has disconnected; there is nothing to release.
     }
 
     @Override

@@ -26,7 +26,7 @@ public final class SshAgentSocket implements Closeable {
     private final ServerSocketChannel server;
     private final Set<SocketChannel> open = ConcurrentHashMap.newKeySet();
 
-    /** @param id by which the client knows the agent */
+    /** @param id the client's ID for the agent */
     public SshAgentSocket(ClientSession session, String id, Path path) throws IOException {
         this.session = session;
         this.id = id;
@@ -63,7 +63,7 @@ public final class SshAgentSocket implements Closeable {
             call.halfClose();
             answers.join();
         } catch (IOException | StatusException e) {
-            // Either side is gone; the program sees its connection end.
+            // One side has disconnected; the process sees its connection close.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -81,7 +81,7 @@ public final class SshAgentSocket implements Closeable {
                 }
             }
         } catch (IOException | StatusException e) {
-            // Either side is gone; the program sees its connection end.
+            // One side has disconnected; the process sees its connection close.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

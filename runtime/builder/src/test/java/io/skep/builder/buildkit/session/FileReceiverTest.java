@@ -39,7 +39,9 @@ class FileReceiverTest {
         return Stat.newBuilder().setPath(path).setMode(mode).setModified(1_500_000_000);
     }
 
-    /** Returns the version after a transfer in which each file holds its name, and comes as soon as it is asked for. */
+    /**
+     * Runs a transfer and returns the resulting version. Each file contains its name and is sent as soon as requested.
+     */
     private String receive(Stat... files) throws Exception {
         Deque<Packet> packets = new ArrayDeque<>();
         Stream.of(files)

@@ -105,20 +105,20 @@ public final class ApiServer implements AutoCloseable {
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
     /**
-     * Makes a server that does not listen yet.
+     * Creates a server without listeners.
      *
-     * @param engine what the daemon says of itself
-     * @param node this node's part in a cluster
-     * @param containers what runs containers here, or null when nothing does
+     * @param engine the daemon's identity and settings
+     * @param node this node's swarm membership
+     * @param containers the container engine, or null if this node has none
      */
     public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers) {
         this(engine, node, containers, (_, _) -> {});
     }
 
     /**
-     * Makes a server whose audit log goes somewhere else too.
+     * Creates a server that also forwards its audit log.
      *
-     * @param auditCopy gets each line of it
+     * @param auditCopy receives each audit log line
      */
     public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers, AuditLog.Forwarder auditCopy) {
         this.node = node;
@@ -147,19 +147,16 @@ public final class ApiServer implements AutoCloseable {
         var _ = group.scheduleWithFixedDelay(this::followCluster, 0, FOLLOW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Begins to load what moves the bytes, beside the caller: a server that is made a little later finds it there. It
-     * is a large part of a start.
-     */
+    /** Loads Netty's native transport in the background, because that is a large part of the startup time. */
     public static void preloadTransport() {
         Thread.ofPlatform().daemon().name("api-prepare").start(Epoll::isAvailable);
     }
 
     /**
-     * Starts to listen and returns where: an {@link InetSocketAddress} with the real port, or the address of the unix
-     * socket.
+     * Starts a listener and returns its address: an {@link InetSocketAddress} with the actual port, or a unix socket
+     * address.
      *
-     * @throws IOException when the address cannot be listened to; the message names it and says why
+     * @throws IOException if listening fails; the message names the address and the cause
      */
     public SocketAddress listen(ListenAddress address) throws IOException {
         Channel channel = switch (address) {
@@ -186,7 +183,10 @@ public final class ApiServer implements AutoCloseable {
         return events.listenerCount();
     }
 
-    /** Events are kept from the time on at which the node became a manager, whether somebody listens or not. */
+    /**
+     * Syncs with the cluster state. Events are buffered from the time the node becomes a manager, even without
+     * subscribers.
+     */
     private void followCluster() {
         try {
             ClusterAccess cluster = node.cluster();
@@ -306,7 +306,7 @@ public final class ApiServer implements AutoCloseable {
         return channel;
     }
 
-    /** Removes a socket file that nobody listens on any more. */
+    /** Removes a socket file that no process listens on. */
     private static void removeStale(Path path) throws IOException {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             if (path.getParent() != null) {
@@ -400,7 +400,7 @@ public final class ApiServer implements AutoCloseable {
                     .addLast(context.newHandler(channel.alloc()))
                     .addLast(new HandshakeLog());
         }
-        // Pieces of a long answer that wait together go out in one system call.
+        // Combine the pending chunks of a long response into one system call.
         channel.pipeline()
                 .addFirst(new FlushConsolidationHandler(
                         FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true))
@@ -411,9 +411,9 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Stops: listeners close at once, streams end, running requests get time to finish.
+     * Stops gracefully: closes the listeners, ends the streams, and lets running requests finish.
      *
-     * @param gracePeriod how long requests may go on
+     * @param gracePeriod how long to wait for running requests
      */
     public void close(Duration gracePeriod) {
         listeners.close().awaitUninterruptibly();

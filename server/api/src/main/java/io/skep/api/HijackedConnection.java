@@ -45,10 +45,10 @@ final class HijackedConnection implements DuplexStream {
     private boolean ended;
 
     /**
-     * Takes a connection over.
+     * Hijacks a connection.
      *
-     * @param request headers of the request; a client that asked for an upgrade in HTTP's words gets an answer in them
-     * @param headers of the answer
+     * @param request the request headers; with an Upgrade header, the response has status 101
+     * @param headers the response headers
      */
     HijackedConnection(Channel channel, HttpHeaders request, Map<String, String> headers) {
         this.channel = channel;
@@ -67,7 +67,7 @@ final class HijackedConnection implements DuplexStream {
                     .append(WebSocketFrames.accept(request.get(HttpHeaderNames.SEC_WEBSOCKET_KEY)))
                     .append("\r\n");
         } else {
-            // Clients that do not upgrade know one type alone.
+            // Clients that do not upgrade understand only the raw stream type.
             head.append("Content-Type: ")
                     .append(upgrade ? contentType : "application/vnd.docker.raw-stream")
                     .append("\r\n");
@@ -79,7 +79,7 @@ final class HijackedConnection implements DuplexStream {
         }
         headers.forEach(
                 (name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
-        // In one go, so that the client's first frame finds who reads it.
+        // One event loop task, so that the decoder is installed before the client's first frame is read.
         channel.eventLoop().execute(() -> {
             var _ = channel.writeAndFlush(
                     Unpooled.copiedBuffer(head.append("\r\n").toString(), StandardCharsets.US_ASCII));
@@ -92,7 +92,7 @@ final class HijackedConnection implements DuplexStream {
         });
     }
 
-    /** Whether a client wants to go on with a fresh connection of HTTP/2. */
+    /** Returns whether the client requests an upgrade to HTTP/2 (h2c). */
     static boolean isHttp2(HttpHeaders request) {
         return request.containsValue(HttpHeaderNames.UPGRADE, "h2c", true);
     }
@@ -155,8 +155,9 @@ final class HijackedConnection implements DuplexStream {
     }
 
     /**
-     * Says that all was read that had come. A client of the builder writes the name of each file by itself, and to wake
-     * three threads for each costs more than the file does: in such a trickle, reading pauses to let some gather.
+     * Called when all available input has been read. A BuildKit client writes each file name separately, and waking
+     * three threads per name costs more than transferring the file. Reading therefore pauses briefly after a series of
+     * small reads, to batch them.
      */
     synchronized void drained() {
         long nowNanos = System.nanoTime();
@@ -187,7 +188,7 @@ final class HijackedConnection implements DuplexStream {
         inputEnded = true;
         notifyAll();
         if (isHttp2(request)) {
-            // It has no half-closed connections, and nobody may be reading who would notice.
+            // HTTP/2 has no half-closed connections, and there may be no reader to notice the end of input.
             var _ = channel.close();
         }
     }
@@ -197,7 +198,7 @@ final class HijackedConnection implements DuplexStream {
         outgoing.onEnd(action);
     }
 
-    /** The client is gone, or the server stops. */
+    /** Called when the client disconnects or the server stops. */
     void end() {
         synchronized (this) {
             ended = true;

@@ -86,14 +86,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private boolean inputEnded;
     private volatile boolean stopping;
 
-    /** Whether all is said, and what still comes is only read so that the client gets to hear it. */
+    /** Whether the final response is sent, and input is only discarded so that the client receives that response. */
     private boolean lingering;
 
     private @Nullable Future<?> timer;
     private @Nullable Stream stream;
     private @Nullable HijackedConnection duplex;
 
-    /** The body of the request that runs, while it comes. */
+    /** The body of the running request while it is being streamed. */
     private @Nullable RequestBodyInput incoming;
 
     HttpConnection(RequestAuthenticator admission, Map<String, String> commonHeaders) {
@@ -198,7 +198,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Runs a request whose body is read while it comes; what follows the body waits for the answer, as ever. */
+    /** Runs a request with a streamed body. Pipelined requests still wait for its response. */
     private void runStreamed(ChannelHandlerContext context, HttpRequest request) {
         head = null;
         busy = true;
@@ -222,7 +222,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Runs what may wait. Whatever it fails of, the client does not wait for an answer that never comes. */
+    /** Runs blocking work on a virtual thread. Any failure closes the connection, so that the client does not hang. */
     private static void onThread(String name, ChannelHandlerContext context, HttpRequest request, Runnable answering) {
         Thread.ofVirtual().name(name).start(() -> {
             try {
@@ -277,8 +277,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Takes HTTP out of the connection at once, before another byte is decoded: what follows the request may be input
-     * already. An answer that is no stream is written by hand and is the last one.
+     * Removes the HTTP codec before it decodes another byte, because stream input may follow the request immediately. A
+     * response other than a stream is then encoded manually, and closes the connection.
      */
     private void hijack(ChannelHandlerContext context, HttpRequest request, ByteString received) {
         Channel channel = context.channel();
@@ -340,7 +340,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (!reply.contentType().isEmpty()) {
             response.headers().set(HttpHeaderNames.CONTENT_TYPE, reply.contentType());
         }
-        // The answer to HEAD says how long the body would be that it has not.
+        // A HEAD response may already carry the length of the body that it omits.
         if (reply.status() != 204
                 && reply.status() != 304
                 && !response.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
@@ -406,7 +406,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             var _ = channel.close();
         }
         ChannelFuture written = channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
-        // The headers promised keep-alive, so an unread rest of the request body must not cost the connection.
+        // The headers promised keep-alive, so drain any unread request body instead of closing the connection.
         boolean open = whole && reusable && (input == null || input.drain(DISCARDED_BYTES_MAX));
         written.addListener((ChannelFutureListener) done -> finish(done.channel(), open));
     }
@@ -416,7 +416,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         headers.set(HttpHeaderNames.DATE, DATE.format(Instant.now().atOffset(ZoneOffset.UTC)));
     }
 
-    /** Runs on the event loop when an answer is written. */
+    /** Runs on the event loop after a response is written. */
     private void finish(Channel channel, boolean open) {
         stream = null;
         if (!open || stopping || !channel.isActive() || (inputEnded && waiting.isEmpty())) {
@@ -447,7 +447,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         close(context, (Reply.Buffered) Reply.error(status, "malformed HTTP request: " + cause.getMessage()));
     }
 
-    /** Answers out of turn and closes. */
+    /** Sends a response immediately and closes the connection. */
     private void close(ChannelHandlerContext context, Reply.Buffered reply) {
         head = null;
         busy = true;
@@ -464,7 +464,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         context.writeAndFlush(response).addListener((ChannelFutureListener) written -> linger(context));
     }
 
-    /** Reads on for a while: a socket that is closed with bytes unread resets, and the client never sees its answer. */
+    /**
+     * Keeps reading briefly before closing. Closing a socket with unread input resets it, and the client would lose the
+     * response.
+     */
     private void linger(ChannelHandlerContext context) {
         boolean encrypted = context.pipeline().get(SslHandler.class) != null;
         if (inputEnded || encrypted || !(context.channel() instanceof DuplexChannel channel)) {
@@ -520,7 +523,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         context.fireUserEventTriggered(event);
     }
 
-    /** Ends the connection after the request that it now serves, at once if it serves none; streams end. */
+    /** Ends any stream, and closes the connection after the current request, or immediately if it is idle. */
     void stop(Channel channel) {
         channel.eventLoop().execute(() -> {
             stopping = true;

@@ -44,11 +44,7 @@ public final class NodeCallHandler {
     private final Router forManagers = new Router();
     private final EngineProvider engineProvider;
 
-    /**
-     * Makes what answers.
-     *
-     * @param engine runs the containers; null on a node without any
-     */
+    /** @param engine the container engine, or null if this node has none */
     public NodeCallHandler(@Nullable Engine engine, Path dataRoot) {
         engineProvider = new EngineProvider(engine);
         Routes.addContainers(forManagers, engineProvider);
@@ -61,9 +57,9 @@ public final class NodeCallHandler {
     }
 
     /**
-     * Answers one call; returns when it is over.
+     * Serves one forwarded request, and returns when it is complete.
      *
-     * @param callId of the call that waits
+     * @param callId the ID of the manager's pending call
      */
     public void handle(SwarmNode self, String callId, BlockingClientCall<NodeAnswer, NodeRequest> call) {
         NodeCallStream<NodeAnswer, NodeRequest> messages = new NodeCallStream<>(call);
@@ -75,7 +71,7 @@ public final class NodeCallHandler {
                 handle(router(self, first), first, input, messages);
                 messages.write(NodeAnswer.newBuilder().setEnd(true).build());
                 messages.halfClose();
-                // To hang up here would cut off what is on its way.
+                // Canceling now would drop the messages in flight.
                 input.awaitEnd();
             }
         } catch (IOException e) {
@@ -132,7 +128,7 @@ public final class NodeCallHandler {
                 streamed.body().writeTo(stream);
             }
             case Reply.Hijacked _ -> {
-                // It has said all by itself.
+                // The hijack handler has already sent the whole response.
             }
         }
     }
@@ -164,14 +160,14 @@ public final class NodeCallHandler {
                         .setContentType(contentType)
                         .build());
             } catch (IOException e) {
-                // Whoever reads or writes next hears of it.
+                // The next read or write reports the failure.
                 LOG.debug("api: manager disconnected before the stream started: {}", e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
 
-        /** Outputs and errors of a container come from two threads. */
+        /** Synchronized, because a container's stdout and stderr are written by separate threads. */
         private synchronized void write(NodeAnswer message) throws IOException, InterruptedException {
             messages.write(message);
         }

@@ -52,7 +52,7 @@ final class RequestBodyInput extends InputStream {
         notifyAll();
     }
 
-    /** Called by the event loop when no more will come although the body is not complete. */
+    /** Called by the event loop when the body ends prematurely. */
     synchronized void fail(String reason) {
         if (!ended) {
             failure = new IOException(reason);

@@ -25,11 +25,11 @@ final class ResponseWriter {
     }
 
     /**
-     * Writes a message. When more waits to be sent than the channel's high-water mark, so does the caller, until the
-     * connection took all but this message: a slow client slows down whoever writes, who makes the next piece while the
-     * client reads this one, and the lines of a log do not wait one by one.
+     * Writes a message. Above the channel's high-water mark, blocks until all earlier messages are sent. A slow client
+     * thus applies backpressure, while the writer can still prepare the next chunk as the client reads this one, and
+     * small writes such as log lines do not block one by one.
      *
-     * @throws IOException when the client is gone
+     * @throws IOException if the client has disconnected
      */
     void write(Object message) throws IOException, InterruptedException {
         awaitCapacity(channel.writeAndFlush(message));
@@ -44,7 +44,7 @@ final class ResponseWriter {
         }
         ChannelFuture awaited = underWay ? before : written;
         if (!awaited.isDone()) {
-            // Not with await() of Netty, which wakes a virtual thread by way of two others.
+            // Avoids Netty's await(), which wakes a virtual thread through two other threads.
             CompletableFuture<Void> taken = new CompletableFuture<>();
             awaited.addListener(_ -> taken.complete(null));
             try {
@@ -58,7 +58,7 @@ final class ResponseWriter {
         }
     }
 
-    /** Has something done at the end; at once if that was already. */
+    /** Registers a callback for the end of the stream. Runs it immediately if the stream has already ended. */
     void onEnd(Runnable action) {
         synchronized (actions) {
             if (!ended) {
@@ -69,7 +69,7 @@ final class ResponseWriter {
         action.run();
     }
 
-    /** The client is gone, or the server stops. */
+    /** Called when the client disconnects or the server stops. */
     void end() {
         List<Runnable> due;
         synchronized (actions) {

@@ -92,13 +92,16 @@ public final class Routes {
         return router;
     }
 
-    /** Returns the endpoints for somebody who calls with a certificate, or without any where none is demanded. */
+    /**
+     * Returns a router that applies the access rules to a caller, who may be anonymous if no client certificate is
+     * required.
+     */
     public static Router of(
             EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller) {
         EngineProvider engineProvider = new EngineProvider(containers);
         BooleanSupplier isAdministrator =
                 () -> CallerPermissions.of(node.access(), caller).isAdministrator();
-        // What the engine knows of networks is more than those who are no administrators may see.
+        // The engine's network details include data that only administrators may see.
         EngineProvider networks = new EngineProvider(containers, isAdministrator);
         SwarmNode seen = new AuthorizedNode(node, caller);
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
@@ -106,7 +109,7 @@ public final class Routes {
         new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
-        // Copies are counted on all managers, also on those that the caller does not see.
+        // Replicas are counted on all managers, including those hidden from the caller.
         new RegistryAdminEndpoints(new ClusterProvider(seen), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, new EventVisibility(node, caller)).addTo(router);
         BiFunction<ClusterState, Hint, Hint> hints =
@@ -138,7 +141,7 @@ public final class Routes {
         return router;
     }
 
-    /** Returns the cluster's registry alone, for programs of this machine that may be administrators. */
+    /** Returns a router with only the cluster registry, for local processes with administrator permissions. */
     static Router registry(SwarmNode node, @Nullable Engine containers) {
         Router router = new Router();
         new RegistryEndpoints(node, node, new EngineProvider(containers), RegistryPermissions.ALL).addTo(router);
@@ -146,7 +149,7 @@ public final class Routes {
         return router;
     }
 
-    /** Returns the cluster's registry and the file trees of its tasks, for another node. */
+    /** Returns the router that serves another node the cluster registry and its tasks' file trees. */
     static Router registryFor(String nodeId, SwarmNode node, EngineProvider engine) {
         Router router = new Router();
         ClusterProvider clusterProvider = new ClusterProvider(node);
@@ -209,7 +212,7 @@ public final class Routes {
         return router;
     }
 
-    /** Adds the endpoints about one container, or a process in it: those that other nodes may ask for too. */
+    /** Adds the per-container and exec endpoints, which also serve forwarded requests. */
     static void addContainers(Router router, EngineProvider engineProvider) {
         new ContainerEndpoints(engineProvider).addPerContainerEndpoints(router);
         new ExecEndpoints(engineProvider).addTo(router);

@@ -38,7 +38,7 @@ final class ScopedSockets {
         this.opener = opener;
     }
 
-    /** Takes over what the rules say now; returns at once, as it is asked often. */
+    /** Opens and closes sockets to match the rules. Does not block, because it is called often. */
     void reconcile(Access access) {
         Set<String> subjects = access.getRulesList().stream()
                 .map(AccessRule::getSubject)

@@ -17,11 +17,11 @@ public final class TlsContexts {
     private TlsContexts() {}
 
     /**
-     * Makes a context from what was read from files.
+     * Creates a server context.
      *
-     * @param material with the server's certificate and key
-     * @param verifyClients whether clients must show a certificate of one of the roots ({@code --tlsverify})
-     * @throws SSLException when the key does not fit, or a certificate cannot be used
+     * @param material includes the server's certificate and key
+     * @param verifyClients whether clients must present a certificate from a trusted CA ({@code --tlsverify})
+     * @throws SSLException if the key does not match or a certificate is unusable
      */
     public static SslContext server(TlsMaterial material, boolean verifyClients) throws SSLException {
         return server(material, verifyClients, InstantSource.system());

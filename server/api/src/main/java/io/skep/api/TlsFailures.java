@@ -29,7 +29,7 @@ final class TlsFailures {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             String text = String.valueOf(cause.getMessage());
             String lower = text.toLowerCase(Locale.ROOT);
-            // With TLS 1.3 some clients say it unencrypted, which the JDK does not expect.
+            // With TLS 1.3, some clients send the alert unencrypted, which the JDK does not expect.
             if (lower.contains("received fatal alert") || lower.contains("plaintext alert received")) {
                 return "the client rejected this server's certificate or TLS version (" + text + ")";
             }

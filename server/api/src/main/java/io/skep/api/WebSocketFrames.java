@@ -26,14 +26,14 @@ import java.util.Base64;
  * sends a close frame.
  */
 final class WebSocketFrames extends ChannelDuplexHandler {
-    /** By which a server shows that it has understood, RFC 6455 1.3. */
+    /** The GUID for Sec-WebSocket-Accept (RFC 6455, section 1.3). */
     private static final String MAGIC = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
     private static final int FRAME_BYTES_MAX = 1 << 20;
 
     private WebSocketFrames() {}
 
-    /** Puts the frames between the network and a handler. */
+    /** Inserts the WebSocket codecs before the named handler. */
     static void addBefore(ChannelPipeline pipeline, String handler) {
         WebSocketDecoderConfig config = WebSocketDecoderConfig.newBuilder()
                 .maxFramePayloadLength(FRAME_BYTES_MAX)
@@ -43,7 +43,7 @@ final class WebSocketFrames extends ChannelDuplexHandler {
         pipeline.addBefore(handler, "frames", new WebSocketFrames());
     }
 
-    /** Returns the answer to a client's key. */
+    /** Returns the Sec-WebSocket-Accept value for a client's key. */
     static String accept(String key) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest((key + MAGIC).getBytes(StandardCharsets.US_ASCII));

@@ -17,7 +17,10 @@ public final class ClientRequests {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Pattern ID = Pattern.compile("\"Id\":\"([0-9a-f]{64})\"");
 
-    /** Method, path and body, then the status and a piece of the answer; $id is the id that was answered last. */
+    /**
+     * Each line has a method, path and body, then the expected status and part of the response. $id is the last
+     * returned ID.
+     */
     private static final String REQUESTS = """
             # Fields that nobody knows are passed over: many clients send their own words beside those of the API.
             POST /containers/create?name=rq1 {"Image":"bb","name":"rq1","Runtime":"nonsense","Cmd":["sleep","100000"],"HostConfig":{"NetworkMode":"none","New":[1]}} -> 201 "Id"
@@ -124,7 +127,7 @@ public final class ClientRequests {
 
     private ClientRequests() {}
 
-    /** Sends all requests to an engine, one after the other, and compares the answers. */
+    /** Sends all requests to an engine in order, and checks the responses. */
     public static void check(SocketApi api) throws IOException {
         String id = "";
         for (String line : REQUESTS.lines().toList()) {
@@ -139,7 +142,7 @@ public final class ClientRequests {
                     api.send(request[0], escaped(request[1]), request.length < 3 ? "" : request[2], PATIENCE);
             assertThat(given.status()).as("%s: %s", line, given.body()).isEqualTo(Integer.parseInt(answer[0]));
             if (answer.length > 1) {
-                // Docker writes the sign for what is no UTF-8 as an escape, which says the same.
+                // Docker writes U+FFFD as an equivalent JSON escape.
                 compare(line, given.body().replace("\\ufffd", "\ufffd"), answer[1]);
             }
             Matcher made = ID.matcher(given.body());
@@ -155,7 +158,7 @@ public final class ClientRequests {
         }
     }
 
-    /** Returns a path whose filters are written as a path can have them. */
+    /** URL-encodes the filters of a path. */
     private static String escaped(String path) {
         int filters = path.indexOf('{');
         return filters < 0

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param program the path of the binary
  */
 public record DockerCli(String program, Map<String, String> environment) {
-    /** Returns the commands that this machine has: the newest and, where there is one, that of the distribution. */
+    /** Returns the installed docker CLIs: the latest and, if present, the distribution's. */
     public static Stream<String> programs() {
         List<String> found = new ArrayList<>();
         for (String candidate : List.of("/usr/local/bin/docker", "/usr/bin/docker")) {

@@ -22,7 +22,7 @@ import java.util.Optional;
 public final class EngineFixture implements AutoCloseable {
     public final Path directory;
     public final Engine engine;
-    /** Where the API is served beside the socket. */
+    /** The API's TCP address, in addition to the unix socket. */
     public final InetSocketAddress address;
 
     private final ApiServer server;
@@ -33,7 +33,7 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     public EngineFixture(String cgroupParent, FakeNode node) throws IOException {
-        // Not the temporary folder of JUnit: /tmp may be an overlay, on which no overlay can be made.
+        // Not JUnit's temporary directory: /tmp may be on overlayfs, which cannot back another overlay mount.
         this(cgroupParent, node, Path.of("/var/tmp"));
     }
 
@@ -66,7 +66,7 @@ public final class EngineFixture implements AutoCloseable {
         return directory.resolve("docker.sock");
     }
 
-    /** Makes an image of busybox alone, which is called bb. */
+    /** Imports an image named bb that contains only busybox. */
     public void importImage() throws Exception {
         Path root = Files.createDirectories(directory.resolve("root/bin"));
         Files.copy(Path.of("/bin/busybox"), root.resolve("busybox"));

@@ -75,13 +75,13 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
     private final List<AutoCloseable> watches = new ArrayList<>();
     private @Nullable Future<?> wake;
 
-    /** When set, every read and write is refused with it. */
+    /** If set, every read and write throws it. */
     public volatile @Nullable CommandException failure;
 
     /** Whether calls to nodes wait until they are interrupted. */
     public volatile boolean nodeCallsBlock;
 
-    /** What a log subscription gets, and the warning at its end. */
+    /** The messages that each log subscription receives, followed by {@link #logWarning}. */
     final List<SubscribeLogsMessage> logs = new CopyOnWriteArrayList<>();
 
     volatile String logWarning = "";
@@ -236,7 +236,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
                 .build()));
     }
 
-    /** Adds a line to what log subscriptions get. */
+    /** Adds a line for log subscriptions to receive. */
     public void addLog(Task task, LogStream stream, String line) {
         logs.add(SubscribeLogsMessage.newBuilder()
                 .addMessages(LogMessage.newBuilder()
@@ -319,7 +319,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
         return store.state();
     }
 
-    /** No node here has containers, as with stock engines. */
+    /** Rejects every call, as if all nodes ran Docker Engine. */
     @Override
     public BlockingClientCall<NodeRequest, NodeAnswer> callNode(NodeRequest first) throws InterruptedException {
         if (nodeCallsBlock) {

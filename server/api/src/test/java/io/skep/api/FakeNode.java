@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeNode implements SwarmNode {
     public volatile Status status = new Status(LocalState.INACTIVE, "", "", false, "", List.of());
     public volatile @Nullable ClusterAccess cluster;
-    /** Open while the manager of this node is being started. */
+    /** Counted down when this node's manager has started. */
     public volatile CountDownLatch started = new CountDownLatch(0);
 
     final List<Object> requests = new ArrayList<>();
@@ -57,7 +57,7 @@ public final class FakeNode implements SwarmNode {
         return status;
     }
 
-    /** Rules that this node heard of, while its state is older than they are. */
+    /** Simulates access rules that are newer than this node's state. */
     public volatile @Nullable Access accessOverride;
 
     /** Runs after the rules were read and before they are returned. */

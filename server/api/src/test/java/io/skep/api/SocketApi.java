@@ -42,8 +42,8 @@ public final class SocketApi {
     /**
      * Sends a request.
      *
-     * @throws NotSentException when the engine cannot have seen it
-     * @throws IOException when there was no complete answer in time
+     * @throws NotSentException if the request certainly did not reach the engine
+     * @throws IOException if no complete response arrived in time
      */
     public Response send(String method, String path, String body, Duration patience) throws IOException {
         try (SocketChannel channel = SocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
@@ -92,7 +92,7 @@ public final class SocketApi {
         return all.toString(StandardCharsets.UTF_8);
     }
 
-    /** The connection ends with the answer; a body that was cut short must not pass for a whole one. */
+    /** Parses a response that was read until the connection closed, and rejects a truncated body. */
     private static Response parse(String text) throws IOException {
         int blank = text.indexOf("\r\n\r\n");
         if (blank < 0 || !text.startsWith("HTTP/1.1 ")) {

@@ -37,7 +37,7 @@ class TlsTest {
     private ApiServer server;
     private InetSocketAddress address;
 
-    /** Makes a CA, server certificates, and client certificates good, expired and of a foreign CA, with openssl. */
+    /** Uses openssl to create a CA, server certificates, and valid, expired and untrusted client certificates. */
     @BeforeAll
     static void makeCertificates() throws Exception {
         authority("ca");

@@ -33,10 +33,10 @@ public final class TokenRegistry implements AutoCloseable {
     /** Host and port. */
     public final String address;
 
-    /** The scopes that were asked for, each behind what was shown for it. */
+    /** The requested scopes, each prefixed with the credential that was presented. */
     public final List<String> asked = new CopyOnWriteArrayList<>();
 
-    /** A repository that nobody may use any more. */
+    /** A repository to which all access is denied. */
     public volatile String hidden = "";
 
     /** Whether clients without credentials may pull the repositories outside {@code private/}. */
@@ -48,17 +48,17 @@ public final class TokenRegistry implements AutoCloseable {
     private final String certificate;
 
     /**
-     * Starts both.
+     * Starts the registry and its token server.
      *
-     * @param directory an empty one
-     * @param host address of this machine under which they are reached
+     * @param directory an empty directory
+     * @param host the address of this host at which clients reach them
      */
     public TokenRegistry(Path directory, String host)
             throws IOException, InterruptedException, GeneralSecurityException {
         this(directory, host, new TestCertificate(directory, "IP:" + host), false);
     }
 
-    /** Starts both with TLS. */
+    /** Starts the registry and its token server with TLS. */
     public static TokenRegistry withTls(Path directory, String host, TestCertificate certificate)
             throws IOException, GeneralSecurityException {
         return new TokenRegistry(directory, host, certificate, true);
@@ -165,7 +165,7 @@ public final class TokenRegistry implements AutoCloseable {
                 .collect(Collectors.joining(" "));
     }
 
-    /** @param field the token has another name for those who show a token */
+    /** @param field the token's JSON field, which differs for clients that present a refresh token */
     private static byte[] answer(String field, String token, boolean offline) {
         return ("{\"" + field + "\":\"" + token + "\"" + (offline ? ",\"refresh_token\":\"" + REFRESH_TOKEN + "\"" : "")
                         + "}")

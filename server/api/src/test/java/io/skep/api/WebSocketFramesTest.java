@@ -27,7 +27,7 @@ final class WebSocketFramesTest {
         return channel;
     }
 
-    /** Returns what a client sends. */
+    /** Encodes a frame as a client does. */
     private static byte[] frame(byte[] content) {
         EmbeddedChannel client = new EmbeddedChannel(new WebSocket13FrameEncoder(true));
         client.writeOutbound(new BinaryWebSocketFrame(Unpooled.wrappedBuffer(content)));
@@ -47,7 +47,7 @@ final class WebSocketFramesTest {
         return bytes;
     }
 
-    /** Returns how many bytes arrive inside; frames that are none end the connection. */
+    /** Returns the number of decoded payload bytes. An invalid frame closes the connection. */
     private static int send(byte[] bytes) {
         EmbeddedChannel channel = channel();
         int arrived = 0;

@@ -225,7 +225,7 @@ final class AccessCheck {
         return refusal == null ? null : refusal.text();
     }
 
-    /** A name does not say where its stack's name ends, so each possible stack is tried, the shortest last. */
+    /** The stack prefix of a name is ambiguous, so each candidate is tried, longest first. */
     private @Nullable String creation(CallerPermissions permissions, String name) {
         Annotations.Builder annotations = Annotations.newBuilder().setName(name);
         String refusal = of(permissions, create(annotations));
@@ -244,7 +244,7 @@ final class AccessCheck {
             case "config" -> command.getCreateConfigBuilder().getSpecBuilder().setAnnotations(annotations);
             case "network" -> command.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(annotations);
             default -> {
-                // An empty command is for administrators.
+                // The command stays empty, which requires the admin role.
             }
         }
         return command;
@@ -264,7 +264,7 @@ final class AccessCheck {
                 command.setRemoveConfig(RemoveConfigRequest.newBuilder().setConfigId(id));
             case "network rm" ->
                 command.setRemoveNetwork(RemoveNetworkRequest.newBuilder().setNetworkId(id));
-            // All others are no command that somebody but an administrator may give.
+            // All other commands require the admin role.
             default -> command;
         };
     }

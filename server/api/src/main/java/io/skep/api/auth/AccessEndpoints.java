@@ -39,7 +39,7 @@ public final class AccessEndpoints {
         router.add("GET", "/skep/access/log", this::log);
     }
 
-    /** Answers with what this node wrote down. */
+    /** Returns the last entries of this node's audit log. */
     private Reply log(Call call) throws IOException {
         int lines;
         try {

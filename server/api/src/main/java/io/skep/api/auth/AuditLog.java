@@ -42,13 +42,13 @@ public final class AuditLog {
     private static final long FILE_BYTES_MAX = 10L << 20;
     private static final int NAME_LENGTH_MAX = 256;
 
-    /** Holds the largest rule that can be granted. */
+    /** Long enough for the largest rule that can be granted. */
     private static final int RULE_LENGTH_MAX = 32 << 10;
 
     /** The route that changes the rules. */
     static final String ACCESS_CHANGE = "POST /skep/access";
 
-    /** They change nothing, whatever their method is and whoever may call them. */
+    /** Routes that change nothing, regardless of their HTTP method and required permission. */
     private static final Set<String> READ_ONLY_ROUTES = Set.of(
             "POST /skep/access/check",
             "POST /skep/stacks/check",
@@ -70,7 +70,7 @@ public final class AuditLog {
         void send(Instant time, String line);
     }
 
-    /** Makes a log that others only read. */
+    /** Creates a log without a forwarder, for reading entries. */
     public AuditLog(Path file) {
         this(file, (_, _) -> {});
     }
@@ -94,9 +94,9 @@ public final class AuditLog {
     }
 
     /**
-     * Returns what a request is about, by the name that people know, before it is gone.
+     * Returns the name of a request's target object. Call it before the request runs, which may remove the object.
      *
-     * @param body of the request; only the name in it is read
+     * @param body the request body, used only to describe the target
      */
     static String describeTarget(@Nullable ClusterAccess cluster, Router.RouteMatch match, byte[] body) {
         if (!match.pathParameters().isEmpty()) {
@@ -176,10 +176,10 @@ public final class AuditLog {
     }
 
     /**
-     * Writes a line.
+     * Appends an entry.
      *
-     * @param caller null for an administrator on this machine
-     * @param from the address of the caller, or empty
+     * @param caller null for an administrator on the local socket
+     * @param from the caller's address, or empty
      */
     void add(@Nullable ApiCaller caller, String from, String route, String object, int status) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
@@ -205,7 +205,7 @@ public final class AuditLog {
         lines.add(line);
     }
 
-    /** Returns the last lines that pass, oldest first. */
+    /** Returns the last matching entries, oldest first. */
     synchronized List<Map<?, ?>> tail(int count, Predicate<Map<?, ?>> wanted) throws IOException {
         List<Map<?, ?>> found = new ArrayList<>();
         for (RotatingLineFile lines : List.of(refusals, changes)) {
@@ -233,7 +233,7 @@ public final class AuditLog {
         }
     }
 
-    /** Returns null for a line that was cut when the power went. */
+    /** Returns null for a line truncated by a power loss. */
     private static @Nullable Map<?, ?> entry(String line) {
         try {
             return JsonTree.read(line.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> entry ? entry : null;

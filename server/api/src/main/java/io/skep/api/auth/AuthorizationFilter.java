@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * container is reported as not found. Node-local information is filtered to their scope.
  */
 public final class AuthorizationFilter implements Router.Interceptor {
-    /** What {@code docker info} says to those who are no administrators; it needs the rest for nothing. */
+    /** The {@code /info} fields shown to non-administrators. {@code docker info} works without the others. */
     private static final Set<String> OPEN_INFORMATION = Set.of(
             "ID",
             "Name",
@@ -71,7 +71,7 @@ public final class AuthorizationFilter implements Router.Interceptor {
     private final ApiCaller caller;
     private final RemoteContainers containers;
 
-    /** @param node as it is, not as the caller sees it */
+    /** @param node the unfiltered node, not the caller's view */
     public AuthorizationFilter(SwarmNode node, ApiCaller caller, RemoteContainers containers) {
         this.node = node;
         this.caller = caller;
@@ -156,7 +156,7 @@ public final class AuthorizationFilter implements Router.Interceptor {
         return new AuthorizedCluster(cluster(), caller, node::access).read();
     }
 
-    /** Whether the caller has a role over a task by now; one that is gone ends its streams itself. */
+    /** Returns whether the caller still has a role for a task. The streams of a deleted task end on their own. */
     private boolean stillHasRole(Task task, Role role) {
         ClusterAccess cluster = node.cluster();
         if (cluster == null) {
@@ -235,7 +235,7 @@ public final class AuthorizationFilter implements Router.Interceptor {
         return permissions.canSeeEnvironment(permissions.roleFor(state, task), annotations(state, task));
     }
 
-    /** A process is asked first which container it is in: its id alone says nothing about whose it is. */
+    /** Authorizes an exec process through its container, because the exec ID does not identify an owner. */
     private Reply authorizeExec(Router.MatchedRequest request, Call call) throws Exception {
         ClusterState state = cluster().read();
         String reference = call.path("id");

@@ -39,7 +39,7 @@ final class AuthorizedCluster implements ClusterAccess {
     private final ApiCaller caller;
     private final Supplier<Access> rules;
 
-    /** @param rules those that this node goes by, as its newest state may be older than they are */
+    /** @param rules the rules that this node enforces, which may be newer than its local state */
     AuthorizedCluster(ClusterAccess whole, ApiCaller caller, Supplier<Access> rules) {
         this.whole = whole;
         this.caller = caller;
@@ -94,7 +94,7 @@ final class AuthorizedCluster implements ClusterAccess {
         };
     }
 
-    /** Refusals name what stands in the way, which may be something that the caller must not know of. */
+    /** Redacts an error message, which may name a conflicting object that is hidden from the caller. */
     private String redactHidden(String text) {
         ClusterState state = whole.localState();
         ClusterState seen = visible(state, rules.get());

@@ -15,9 +15,9 @@ final class AuthorizedStreams {
     private AuthorizedStreams() {}
 
     /**
-     * Returns an answer that is asked about before each piece of it.
+     * Wraps a reply so that authorization is checked before each chunk.
      *
-     * @param allowed whether the caller may still have it
+     * @param allowed whether the caller is still authorized
      */
     static Reply wrap(Reply reply, BooleanSupplier allowed) {
         return switch (reply) {

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 
 /** Selects the events that one caller may see: those of objects in their scope and of their tasks' containers. */
 public final class EventVisibility implements Predicate<EventMessage> {
-    /** The engine sets it on containers of tasks, whatever a service asks for. */
+    /** The engine sets this label on task containers; a service spec cannot override it. */
     private static final String TASK_LABEL = "com.docker.swarm.task.id";
 
     private final SwarmNode node;
@@ -38,7 +38,7 @@ public final class EventVisibility implements Predicate<EventMessage> {
     private static boolean isVisible(EventMessage event, ClusterState state, CallerPermissions rights) {
         return switch (event.type()) {
             case "service", "secret", "config", EventMessage.TASK -> rights.roleFor(annotations(event)) != Role.NONE;
-            // Those of the engine say which containers are in them.
+            // Local network events would reveal the attached containers.
             case "network" -> event.scope().equals("swarm") && rights.roleFor(annotations(event)) != Role.NONE;
             case "node" -> {
                 Node known = state.nodes().get(event.id());
@@ -47,7 +47,7 @@ public final class EventVisibility implements Predicate<EventMessage> {
             case "container" -> {
                 Task task = state.tasks().get(event.attributes().getOrDefault(TASK_LABEL, ""));
                 Role role = task == null ? Role.NONE : rights.roleFor(state, task);
-                // What is run in a container may have a password in it.
+                // Exec events include the command line, which may contain a password.
                 yield role != Role.NONE
                         && (role.getNumber() >= Role.OPERATOR_VALUE
                                 || !event.action().startsWith("exec_"));

@@ -17,7 +17,7 @@ final class LoopbackPeer {
     private static final Logger LOG = LoggerFactory.getLogger(LoopbackPeer.class);
     private static final List<Path> CONNECTIONS = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
 
-    /** Begins an address of IPv4 at a socket of IPv6. */
+    /** The prefix of an IPv4-mapped IPv6 address. */
     private static final String MAPPED = "0000000000000000FFFF0000";
 
     private static final int LOCAL = 1;
@@ -26,7 +26,7 @@ final class LoopbackPeer {
 
     private LoopbackPeer() {}
 
-    /** Whether root, or whoever runs this daemon, has made a connection. */
+    /** Returns whether the client socket belongs to root or to the daemon's user. */
     static boolean isRoot(Channel channel) {
         if (!(channel.remoteAddress() instanceof InetSocketAddress there)
                 || !(channel.localAddress() instanceof InetSocketAddress here)) {
@@ -51,7 +51,7 @@ final class LoopbackPeer {
         return false;
     }
 
-    /** Returns the number of the user who has a connection, or the empty string. */
+    /** Returns the UID that owns a connection, or an empty string if it is not listed. */
     static String user(Stream<String> lines, InetSocketAddress there, InetSocketAddress here) {
         String local = hexadecimal(there);
         String remote = hexadecimal(here);
@@ -64,7 +64,7 @@ final class LoopbackPeer {
                 .orElse("");
     }
 
-    /** The kernel writes addresses as numbers of the machine, which has the lowest byte first. */
+    /** The kernel prints addresses in host byte order, which is little-endian. */
     private static String hexadecimal(InetSocketAddress address) {
         byte[] bytes = address.getAddress().getAddress();
         byte[] turned = new byte[bytes.length];

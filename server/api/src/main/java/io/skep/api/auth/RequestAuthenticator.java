@@ -62,9 +62,9 @@ public final class RequestAuthenticator {
     /**
      * Creates the authenticator.
      *
-     * @param local the endpoints for callers on this machine
-     * @param registry the cluster's registry alone
-     * @param maker makes those for any other caller
+     * @param local the router for the daemon's unix socket
+     * @param registry the router for the registry port
+     * @param maker creates the router for any other caller
      */
     public RequestAuthenticator(
             SwarmNode node, AuditLog audit, Router local, Router registry, Function<ApiCaller, Router> maker) {
@@ -95,7 +95,7 @@ public final class RequestAuthenticator {
         channel.attr(REGISTRY).set(true);
     }
 
-    /** Returns how the endpoint of a request wants its body, whoever asks. */
+    /** Returns the input mode of a request's endpoint, which is the same for all callers. */
     public Router.InputMode inputMode(String method, String uri) {
         return local.inputMode(method, uri);
     }
@@ -113,7 +113,7 @@ public final class RequestAuthenticator {
                 channel, method, uri, headers, ByteString.EMPTY, router -> router.handle(method, uri, headers, input));
     }
 
-    /** Answers a request and writes it to the audit log. */
+    /** Handles a request and records it in the audit log. */
     private Reply handleAudited(
             Channel channel,
             String method,
@@ -178,7 +178,8 @@ public final class RequestAuthenticator {
 
     private Router router(Channel channel) {
         if (Boolean.TRUE.equals(channel.attr(REGISTRY).get())) {
-            // To ask the kernel takes longer the more connections there are, and a push has many requests.
+            // Cached per connection: the lookup gets slower with the number of connections, and a push has many
+            // requests.
             if (channel.attr(ROOT).get() == null) {
                 if (!LoopbackPeer.isRoot(channel)) {
                     throw new ApiException(
@@ -206,7 +207,7 @@ public final class RequestAuthenticator {
         }
     }
 
-    /** Returns who is at the other end; null for an administrator on this machine. */
+    /** Returns a connection's caller; null for a local administrator. */
     private static @Nullable ApiCaller caller(Channel channel) {
         if (Boolean.TRUE.equals(channel.attr(LOCAL).get())) {
             return null;
@@ -231,7 +232,7 @@ public final class RequestAuthenticator {
                         .build();
             }
         } catch (SSLPeerUnverifiedException _) {
-            // Where no certificate is demanded there may be none.
+            // Without client verification, the client may have no certificate.
         }
         return ApiCaller.getDefaultInstance();
     }
@@ -246,7 +247,7 @@ public final class RequestAuthenticator {
         do {
             recorded = current;
             channel.attr(AUTHORIZED).set(recorded);
-            // The check for a rule change between the read and the write has not seen this record.
+            // Read again: the check for a rule change between the read and the write would have missed this record.
             current = CallerPermissions.of(node.access(), caller);
         } while (!current.equals(recorded));
         return recorded;

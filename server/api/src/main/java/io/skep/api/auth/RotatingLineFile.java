@@ -52,7 +52,7 @@ final class RotatingLineFile {
         }
     }
 
-    /** Shows all lines that there are, oldest first. */
+    /** Visits the lines of all files, oldest first. */
     void forEach(Consumer<String> reader) throws IOException {
         for (int age = OLD_FILES_MAX; age >= 0; age--) {
             try {

@@ -14,7 +14,7 @@ import java.util.Map;
 final class RoutePermissions {
     /** The permission required to call an endpoint. */
     enum Permission {
-        /** Nothing: clients ask for the version of the API before they do anything. */
+        /** No permission, because clients negotiate the API version before any other request. */
         NONE(Role.NONE),
         /** Read access to cluster objects. */
         VIEW(Role.VIEWER),
@@ -108,10 +108,11 @@ final class RoutePermissions {
                 "POST /containers/{id}/pause",
                 "POST /containers/{id}/unpause",
                 "POST /containers/{id}/resize",
-                // What a service's image is, as "docker stack deploy" asks; any node pulls it for an operator too.
+                // "docker stack deploy" resolves service images with these. Any node would pull them for an operator
+                // anyway.
                 "GET /distribution/{name...}/json",
                 "POST /auth",
-                // Whose a repository is, its own endpoints ask.
+                // The registry endpoints check repository ownership themselves.
                 "GET /skep/registry",
                 "POST /skep/registry",
                 "GET /v2/",
@@ -249,7 +250,7 @@ final class RoutePermissions {
         }
     }
 
-    /** Returns what a caller needs for an endpoint, such as {@code GET /services/{id}}. */
+    /** Returns the permission that a route, such as {@code GET /services/{id}}, requires. */
     static Permission required(String route) {
         return TABLE.getOrDefault(route, Permission.ADMINISTER);
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Provides endpoints with cluster access, or fails with 503 and the reason if this node is not a running manager. */
 public final class ClusterProvider {
-    /** How long a request waits for a manager that is being started, before it hears of it. */
+    /** How long a request waits for a starting manager before it fails. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
     private final SwarmNode node;
@@ -22,9 +22,9 @@ public final class ClusterProvider {
     }
 
     /**
-     * Returns the cluster. Blocks for {@link #START_TIMEOUT} at most, so that a restart is not seen by clients.
+     * Returns the cluster. Waits up to {@link #START_TIMEOUT}, so that clients do not notice a restart.
      *
-     * @throws ApiException 503 when this node is no manager, or none that runs
+     * @throws ApiException 503 if this node is not a running manager
      */
     public ClusterAccess cluster() {
         ClusterAccess cluster = await();
@@ -66,7 +66,7 @@ public final class ClusterProvider {
         return "This node is not a swarm manager. Manager is being prepared or has trouble connecting to the cluster.";
     }
 
-    /** Returns the cluster, or null when this node is no manager that runs. */
+    /** Returns the cluster, or null if this node is not a running manager. */
     @Nullable
     public ClusterAccess clusterOrNull() {
         return node.cluster();
@@ -77,7 +77,7 @@ public final class ClusterProvider {
         return node.status().nodeId();
     }
 
-    /** Runs a command under a request id of its own. */
+    /** Executes a command with a new request ID. */
     public CommandResult execute(Consumer<Command.Builder> command) {
         Command.Builder builder =
                 Command.newBuilder().setRequestId(UUID.randomUUID().toString());

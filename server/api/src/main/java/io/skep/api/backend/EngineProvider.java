@@ -17,7 +17,7 @@ public final class EngineProvider {
         this(engine, () -> true);
     }
 
-    /** @param open asked each time; while it says no, it is as if there were no engine */
+    /** @param open checked on each access; while it is false, the node appears to have no engine */
     public EngineProvider(@Nullable Engine engine, BooleanSupplier open) {
         this.engine = engine;
         this.open = open;

@@ -33,7 +33,7 @@ public final class ForwardedCall {
 
     private ForwardedCall() {}
 
-    /** Returns the first message of a request, for another path. */
+    /** Returns the first message of a forwarded request, with its path replaced. */
     public static NodeRequest.Builder requestHead(Router.MatchedRequest request, Call call, String path) {
         NodeRequest.Builder head = NodeRequest.newBuilder()
                 .setMethod(call.method())
@@ -48,9 +48,9 @@ public final class ForwardedCall {
     }
 
     /**
-     * Sends the body to a node that has taken the head, and returns its answer.
+     * Sends the body to a node that has received the request head, and returns its response.
      *
-     * @param name of the node, for when it is lost
+     * @param name the node's name, for the error if the connection is lost
      */
     public static Reply forward(
             Router.MatchedRequest request, Call call, NodeCallStream<NodeRequest, NodeAnswer> node, String name)
@@ -58,13 +58,13 @@ public final class ForwardedCall {
         return forward(request.path(), request.input(), call, node, name);
     }
 
-    /** The same for an endpoint that forwards its own request. */
+    /** Forwards a request from within an endpoint, which has no {@link Router.MatchedRequest}. */
     public static Reply forward(
             String path, Router.InputMode input, Call call, NodeCallStream<NodeRequest, NodeAnswer> node, String name)
             throws InterruptedException {
         try {
             if (input == Router.InputMode.STREAMED) {
-                // The node may refuse, or answer, before it has read all.
+                // The node may reject the request or respond before it has read the whole body.
                 Thread.ofVirtual().name("node-call-body").start(() -> send(call.input(), node));
             } else {
                 send(call.input(), node);
@@ -96,7 +96,7 @@ public final class ForwardedCall {
         return headers;
     }
 
-    /** Sends a body to its end. A node that wants no more says why in its answer. */
+    /** Sends the whole body. If the node stops reading, its response gives the reason. */
     private static void send(InputStream body, NodeCallStream<NodeRequest, NodeAnswer> node) {
         byte[] bytes = new byte[NodeCallStream.CHUNK_BYTES_MAX];
         try {
@@ -139,7 +139,7 @@ public final class ForwardedCall {
         return body;
     }
 
-    /** Passes on what a node answers, as fast as the client takes it. */
+    /** Relays a node's response to the client, with backpressure. */
     private static void relayResponse(
             ResponseStream out, String contentType, NodeCallStream<NodeRequest, NodeAnswer> node, String name)
             throws IOException, InterruptedException {
@@ -164,14 +164,14 @@ public final class ForwardedCall {
         }
     }
 
-    /** Returns a message in the way in which the client reads errors of a container, or nothing if it reads none. */
+    /** Encodes an error message for a stream's content type. Empty if that type cannot carry errors. */
     private static byte[] errorFrame(String message, String contentType) {
         return switch (contentType) {
             case "application/vnd.docker.multiplexed-stream" -> {
                 byte[] text = message.getBytes(StandardCharsets.UTF_8);
                 yield StreamFrames.framed(StreamFrames.SYSTEM_ERROR, false, text, text.length);
             }
-            // Clients that wait for an exit code read what is no JSON as the reason.
+            // Clients of the wait endpoint treat a non-JSON body as the error message.
             case PLAIN -> message.getBytes(StandardCharsets.UTF_8);
             case "application/vnd.docker.raw-stream" -> ("\r\n" + message + "\r\n").getBytes(StandardCharsets.UTF_8);
             default -> new byte[0];

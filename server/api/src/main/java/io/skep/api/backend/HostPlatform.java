@@ -41,7 +41,7 @@ public final class HostPlatform {
         return Runtime.getRuntime().availableProcessors();
     }
 
-    /** Returns the value of a key of {@code /etc/os-release}, or the given one. */
+    /** Returns a value from {@code /etc/os-release}, or the default if it is unavailable. */
     public static String osRelease(String key, String otherwise) {
         try {
             for (String line : Files.readAllLines(Path.of("/etc/os-release"))) {

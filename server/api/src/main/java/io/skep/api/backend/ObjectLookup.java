@@ -20,7 +20,7 @@ public final class ObjectLookup {
     /**
      * Finds an object.
      *
-     * @throws ApiException 404 when there is none, 400 when several begin so
+     * @throws ApiException 404 if none matches, 400 if the reference is ambiguous
      */
     public static <T extends Message> T find(ClusterState state, Kind<T> kind, String input) {
         T byId = state.table(kind).get(input);
@@ -69,13 +69,12 @@ public final class ObjectLookup {
         };
     }
 
-    /** Returns the name by which users call a node: its host name. */
+    /** Returns a node's display name: the name in its spec, or else its host name. */
     public static String nodeName(Node node) {
         String given = node.getSpec().getAnnotations().getName();
         return given.isEmpty() ? node.getDescription().getHostname() : given;
     }
 
-    /** Returns the name of a task. */
     public static String taskName(ClusterState state, Task task) {
         Service service = state.services().get(task.getServiceId());
         String serviceName = service == null
@@ -84,7 +83,7 @@ public final class ObjectLookup {
         return TaskNames.of(task, serviceName);
     }
 
-    /** Returns the objects that pass, sorted by id. */
+    /** Returns the matching objects, sorted by ID. */
     public static <T extends Message> List<T> list(ClusterState state, Kind<T> kind, Predicate<T> wanted) {
         return state.table(kind).values().stream()
                 .filter(wanted)

@@ -20,14 +20,13 @@ public final class TaskContainers {
     public record TaskContainer(Task task, Node node, String id) {}
 
     /**
-     * Finds the container that a user means.
+     * Resolves a container reference.
      *
-     * <p>The id of a task is none of a container: {@code docker inspect} is to find the task by it.
+     * <p>A task ID does not match, because {@code docker inspect} must resolve it to the task.
      *
-     * @param reference the id of a container or the beginning of it, its name, or the name of a task without its id,
-     *     such as {@code web.2}
-     * @return null when no task has such a container
-     * @throws ApiException 400 when several ids begin so, 404 when the task has no container yet
+     * @param reference a container's ID, ID prefix or name, or a task name without its ID, such as {@code web.2}
+     * @return null if no task has such a container
+     * @throws ApiException 400 if the prefix is ambiguous, 404 if the task has no container yet
      */
     public static @Nullable TaskContainer find(ClusterState state, String reference) {
         String name = reference.startsWith("/") ? reference.substring(1) : reference;

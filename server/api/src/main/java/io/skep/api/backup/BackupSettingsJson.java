@@ -52,7 +52,7 @@ final class BackupSettingsJson {
         return repository;
     }
 
-    /** Changes the schedule and retention of the settings to what a request names. */
+    /** Applies a request's schedule and retention fields to the settings. */
     static void readPolicy(JsonIn in, BackupSettings.Builder settings) {
         read(in, "IntervalSeconds", 0, 31 * DAY_SECONDS, settings::setIntervalSeconds);
         read(in, "OffsetSeconds", 0, DAY_SECONDS - 1, settings::setOffsetSeconds);

@@ -76,7 +76,7 @@ public final class RepositoryEndpoints {
         add(router, "POST", "/skep/volumes/{name}/restore", this::restoreVolume);
     }
 
-    /** The failures of restic are the user's to fix, and no internal errors. */
+    /** Adds a route that reports restic failures as errors for the user to fix, not as internal errors. */
     private static void add(Router router, String method, String path, Router.Endpoint endpoint) {
         router.add(method, path, call -> {
             try {

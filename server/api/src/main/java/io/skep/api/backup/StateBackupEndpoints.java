@@ -56,7 +56,7 @@ public final class StateBackupEndpoints {
         } catch (IOException e) {
             throw new ApiException(400, String.valueOf(e.getMessage()));
         }
-        // Explains why this node is not a manager.
+        // Fails with the reason if this node is not a manager.
         var _ = clusterProvider.cluster();
         try {
             byte[] file = AgeFile.encrypt(node.backUp().encode(), recipients);

@@ -39,7 +39,7 @@ public final class RegistryAdminEndpoints {
         router.add("POST", "/skep/registry", this::change);
     }
 
-    /** Lists tags, and manifests that have none and belong to nothing. */
+    /** Returns the registry's settings and its tagged images. */
     private Reply list(Call call) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         Registry registry = RegistryTable.settings(state);

@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * serving the request.
  */
 public final class RegistryEndpoints {
-    /** Clients of engines wait a minute for an answer. */
+    /** Below the one minute that engines wait for a registry response. */
     private static final Duration REPLICATION_TIMEOUT = Duration.ofSeconds(45);
 
     private static final int PAGE_MAX = 10_000;
@@ -76,7 +76,7 @@ public final class RegistryEndpoints {
     private final RegistryPermissions permissions;
     private final PullThroughCache pullThrough;
 
-    /** @param seen this node as the client has it */
+    /** @param seen the caller's view of this node */
     public RegistryEndpoints(SwarmNode node, SwarmNode seen, EngineProvider engine, RegistryPermissions rights) {
         this.clusterProvider = new ClusterProvider(seen);
         this.engine = engine;
@@ -111,7 +111,7 @@ public final class RegistryEndpoints {
         router.add(method, pattern, withRegistryErrors(router, endpoint));
     }
 
-    /** Says failures as registries do. */
+    /** Converts an endpoint's failures to OCI Distribution error responses. */
     private static Router.Endpoint withRegistryErrors(Router router, Router.Endpoint endpoint) {
         return call -> {
             try {
@@ -167,7 +167,7 @@ public final class RegistryEndpoints {
         return engine.engine().images().registry();
     }
 
-    /** Returns the newest state; where most managers are lost, what is known here is still good for reading. */
+    /** Returns the latest state. Without a quorum it falls back to the local state, which is sufficient for reads. */
     public static ClusterState latestState(ClusterProvider gate) {
         try {
             return gate.cluster().read();
@@ -202,7 +202,7 @@ public final class RegistryEndpoints {
                     "redirects from another registry to the cluster registry are not allowed; reference the image directly");
         }
         boolean change = !call.method().equals("GET") && !call.method().equals("HEAD");
-        // Copies are fetched without a password, so they are no secret.
+        // The pull-through cache pulls anonymously, so its images are public.
         boolean copy = PullThroughCache.origin(clusterProvider.cluster().localState(), name)
                 .isPresent();
         Optional<String> refusal = copy && !change ? Optional.empty() : permissions.denialReason(name, change);
@@ -231,7 +231,7 @@ public final class RegistryEndpoints {
         return json(JsonOut.object(_ -> {}), Map.of(API, "registry/2.0"));
     }
 
-    /** A part of a list, and what leads to the next. */
+    /** Returns one page of a list, with a link to the next page. */
     private static Reply page(Call call, String name, List<String> all, @Nullable String repository) {
         String last = call.query("last");
         int most = PAGE_MAX;
@@ -502,7 +502,7 @@ public final class RegistryEndpoints {
                 out -> store().copy(digest, first, count, new ResponseOutputStream(out)));
     }
 
-    /** Passes on what another manager has, or a registry outside; how long it is shows at its end. */
+    /** Proxies a blob from another manager or an upstream registry. Its length is not known in advance. */
     private Reply proxyBlob(Call call, String repository, String digest) throws InterruptedException {
         InputStream in;
         try {
@@ -512,7 +512,7 @@ public final class RegistryEndpoints {
         }
         if (call.method().equals("HEAD")) {
             closeQuietly(in);
-            // Whoever asks so is about to send it, which then makes a copy here.
+            // A HEAD precedes a push. Reporting the blob as missing makes the client upload a replica to this manager.
             throw new DistributionException(
                     404, "BLOB_UNKNOWN", "blob " + digest + " is not replicated to this manager yet");
         }
@@ -539,7 +539,7 @@ public final class RegistryEndpoints {
         try {
             in.close();
         } catch (IOException _) {
-            // Nothing was wanted of it.
+            // The stream's content is not needed.
         }
     }
 

@@ -29,7 +29,7 @@ public final class RegistryListener {
         this.opener = opener;
     }
 
-    /** Takes over what the cluster wants now; returns at once, as it is asked often. */
+    /** Applies the cluster's registry settings. Does not block, because it is called often. */
     public void reconcile(Registry registry) {
         int port = registry.getEnabled() ? registry.getPort() : 0;
         if (port != wanted) {

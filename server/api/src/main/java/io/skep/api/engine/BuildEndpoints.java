@@ -49,7 +49,7 @@ public final class BuildEndpoints {
     private final EngineProvider engineProvider;
     private final @Nullable BuildNodes buildNodes;
 
-    /** Made for the first client that needs it. */
+    /** Created on first use. */
     private @Nullable BuildKitServer buildKit;
 
     /** @param boards nodes that build for other platforms; null for builds forwarded by a manager */
@@ -64,7 +64,6 @@ public final class BuildEndpoints {
         addBuildKitEndpoints(router);
     }
 
-    /** Adds what BuildKit's clients call. */
     public void addBuildKitEndpoints(Router router) {
         router.addHijacking("POST", "/grpc", this::control);
         router.addHijacking("POST", "/session", this::session);
@@ -118,7 +117,7 @@ public final class BuildEndpoints {
         }
     }
 
-    /** A client calls the builder. */
+    /** Serves a BuildKit control connection, on which the client calls the builder. */
     private Reply control(Call call) {
         requireHttp2(call, 500);
         engineProvider.engine();
@@ -128,7 +127,7 @@ public final class BuildEndpoints {
         });
     }
 
-    /** A client offers to be called by the builder. */
+    /** Serves a BuildKit session connection, on which the builder calls the client. */
     private Reply session(Call call) {
         requireHttp2(call, 400);
         String id = call.header(SESSION_ID);
@@ -187,7 +186,7 @@ public final class BuildEndpoints {
             return ProgressReply.of(
                     progress -> ClassicBuild.run(engineProvider.engine(), request, call.input(), progress));
         } catch (BuildException e) {
-            // Nothing was told yet: what was sent cannot be followed.
+            // No progress has been sent yet, so the request itself is invalid.
             throw new ApiException(400, e.message());
         }
     }
@@ -269,7 +268,7 @@ public final class BuildEndpoints {
         }
     }
 
-    /** Returns what is told to the registry of an image, of all that the client knows. */
+    /** Returns a function that selects an image's registry credentials from the X-Registry-Config header. */
     private static UnaryOperator<String> credentials(Call call) {
         String header = call.header("X-Registry-Config");
         if (header == null || header.isEmpty()) {

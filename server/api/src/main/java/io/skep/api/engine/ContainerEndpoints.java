@@ -58,7 +58,6 @@ public final class ContainerEndpoints {
         router.add("POST", "/containers/prune", this::prune);
     }
 
-    /** Adds the endpoints about one container. */
     public void addPerContainerEndpoints(Router router) {
         router.add("GET", "/containers/{id}/json", this::inspect);
         router.add("GET", "/containers/{id}/logs", this::logs);
@@ -116,7 +115,7 @@ public final class ContainerEndpoints {
             host.getResourcesBuilder().clearKernelMemoryTcp();
         }
         if (host.getResources().hasPidsLimit() && host.getResources().getPidsLimit() <= 0) {
-            // No limit is what a container has that names none.
+            // An unset limit means unlimited.
             host.getResourcesBuilder().clearPidsLimit();
         }
         String platform = call.version().before(1, 41) ? "" : call.query("platform");
@@ -242,7 +241,7 @@ public final class ContainerEndpoints {
             throw new ApiException(
                     409, "Restart policy cannot be updated because AutoRemove is enabled for the container");
         }
-        // Lists cannot be changed while a container lives; Docker passes them over as well.
+        // List fields cannot be updated; Docker ignores them too.
         Resources.Builder changed = request.getResources().toBuilder();
         changed.getDescriptorForType().getFields().stream()
                 .filter(field -> field.isRepeated())
@@ -261,7 +260,7 @@ public final class ContainerEndpoints {
         return Reply.empty(200);
     }
 
-    /** Returns a size of a terminal. */
+    /** Parses a terminal's height or width from the query. */
     static int terminalSize(Call call, String name) {
         String what = name.equals("h") ? "height" : "width";
         try {
@@ -284,14 +283,14 @@ public final class ContainerEndpoints {
         return Reply.empty(204);
     }
 
-    // ---- what takes its time
+    // ---- long-running requests
 
     private Reply await(Call call) throws InterruptedException {
         CompletableFuture<Integer> over = container(call).waitFor(call.query("condition"));
         if (call.version().before(1, 30)) {
             return Reply.json(exit(code(over)));
         }
-        // The client starts the container when it has the head of this answer.
+        // The client starts the container once it has received the response headers.
         return new Reply.Streamed(200, "application/json", out -> {
             CompletableFuture<Integer> awaited = over.copy();
             out.onEnd(() -> awaited.cancel(false));
@@ -318,7 +317,7 @@ public final class ContainerEndpoints {
         return text.toByteArray();
     }
 
-    /** What a browser can do: its frames are as long as they are, and do not say which stream they are of. */
+    /** Attaches over WebSocket, for browsers. The output is not multiplexed: frames do not identify their stream. */
     private Reply attachWebSocket(Call call) {
         if (!Call.isWebSocket(call.headers())) {
             throw new ApiException(400, "not websocket protocol");
@@ -326,7 +325,7 @@ public final class ContainerEndpoints {
         return attach(call, false);
     }
 
-    /** @param framed whether output says which stream it is of, unless it comes from a terminal */
+    /** @param framed whether to multiplex stdout and stderr; ignored for a container with a terminal */
     private Reply attach(Call call, boolean framed) {
         Container container = container(call);
         Config config = container.record().getConfig();
@@ -367,7 +366,7 @@ public final class ContainerEndpoints {
         });
     }
 
-    /** Writes what the log holds, if the client asked for it. */
+    /** Writes the existing container logs, if the client requested them. */
     private static void replayLogs(
             Call call, Container container, ResponseStream out, boolean terminal, boolean stdout, boolean stderr)
             throws IOException, InterruptedException {
@@ -448,7 +447,7 @@ public final class ContainerEndpoints {
         private final boolean terminal;
         private final boolean timestamps;
         private final boolean details;
-        /** Streams whose last line is not at its end. */
+        /** The streams whose last line was partial. */
         private final Set<OutputStreamKind> going = EnumSet.noneOf(OutputStreamKind.class);
 
         LogWriter(ResponseStream out, boolean terminal, boolean timestamps, boolean details) {
@@ -458,7 +457,7 @@ public final class ContainerEndpoints {
             this.details = details;
         }
 
-        /** Sends lines that were read together in one piece: each piece costs the client and the engine a wake-up. */
+        /** Sends a batch of lines as one chunk, because each chunk wakes both the client and the engine. */
         boolean lines(List<LogLine> lines) throws InterruptedException {
             ByteArrayOutputStream frames = new ByteArrayOutputStream();
             lines.forEach(line -> add(line, frames));

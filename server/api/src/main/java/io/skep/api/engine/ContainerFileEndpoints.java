@@ -79,7 +79,7 @@ public final class ContainerFileEndpoints {
     }
 
     private Reply changes(Call call) {
-        // Field by field, as there may be very many.
+        // Written directly rather than through RecordJson, because there may be very many changes.
         return Reply.json(JsonOut.array(container(call).files().changes(), (out, change) -> {
             out.text("Path", change.getPath());
             out.number("Kind", change.getKind());

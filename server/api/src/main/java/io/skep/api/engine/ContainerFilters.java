@@ -49,9 +49,9 @@ public final class ContainerFilters {
     }
 
     /**
-     * Reads what a list is asked for.
+     * Parses a request's filters.
      *
-     * @throws ApiException 400 when a key is unknown, or a value is none of those that its key takes
+     * @throws ApiException 400 if a key is unknown or a value is invalid
      */
     public static ContainerFilters of(Call call) {
         return new ContainerFilters(call.filters(
@@ -81,12 +81,12 @@ public final class ContainerFilters {
         }
     }
 
-    /** Whether the filters themselves ask for containers that do not run. */
+    /** Returns whether the filters imply that stopped containers are listed. */
     boolean includesStopped() {
         return filters.has("status") || filters.has("exited");
     }
 
-    /** Whether the containers of the whole cluster are asked for, and not those of one node. */
+    /** Returns whether the request covers the whole cluster rather than one node. */
     public boolean isSwarmScope() {
         return filters.get("scope").contains(SWARM);
     }
@@ -95,7 +95,7 @@ public final class ContainerFilters {
         return filters;
     }
 
-    /** Returns those that pass, the newest first. */
+    /** Returns the matching containers, newest first. */
     List<Container> apply(Engine engine) {
         Collection<Container> all = engine.containers().listed();
         Instant before = created("before", engine.containers());
@@ -121,7 +121,7 @@ public final class ContainerFilters {
         return found;
     }
 
-    /** Returns whether a container passes, by all that it says itself. */
+    /** Applies the filters that depend only on the container's own record. */
     public boolean matches(ContainerRecord record) {
         ContainerState state = record.getState();
         return filters.matchesPattern("id", record.getId())
@@ -152,8 +152,8 @@ public final class ContainerFilters {
     }
 
     /**
-     * Returns the ids of those images of containers that are asked for as ancestors or stand on their layers; a name
-     * counts for the image that has it now.
+     * Returns the IDs of the containers' images that match an ancestor filter or are built on its layers. A tag refers
+     * to its current image.
      */
     private Set<String> descendants(Collection<Container> all, Images images) {
         List<ImageInspect> ancestors = new ArrayList<>();

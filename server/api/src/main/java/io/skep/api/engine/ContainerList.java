@@ -46,7 +46,7 @@ public final class ContainerList {
                 }));
     }
 
-    /** Returns how many of the newest are asked for; 0 or less for all. */
+    /** Returns the number of most recent containers to list; 0 or less means all. */
     public static long limit(Call call) {
         return number(call, "limit", 0);
     }

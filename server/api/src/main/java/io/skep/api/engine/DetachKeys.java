@@ -19,10 +19,10 @@ final class DetachKeys {
     private boolean left;
 
     /**
-     * Reads keys as users write them.
+     * Parses a key sequence.
      *
      * @param text such as {@code ctrl-a,x}; empty for the default
-     * @throws ApiException 400 when it is no list of keys
+     * @throws ApiException 400 if the sequence is invalid
      */
     DetachKeys(String text) {
         List<Byte> codes = new ArrayList<>();
@@ -53,12 +53,12 @@ final class DetachKeys {
         throw new ApiException(400, "Invalid detach keys (" + text + ") provided: unknown character: '" + key + "'");
     }
 
-    /** Returns whether the keys were typed: the client leaves. */
+    /** Returns whether the client has typed the detach sequence. */
     boolean detached() {
         return left;
     }
 
-    /** Returns what is to be passed on of bytes that were typed. */
+    /** Returns the input bytes to forward to the process. */
     byte[] filter(byte[] typed) {
         byte[] passed = new byte[matched + typed.length];
         int length = 0;

@@ -34,7 +34,7 @@ public final class ExecEndpoints {
     private Reply create(Call call) {
         Container container = engineProvider.containers().require(call.path("id"));
         ExecConfig config = RecordJson.read(call, ExecConfig.getDefaultInstance());
-        // Refuses keys that are none.
+        // Validates the detach keys.
         var _ = new DetachKeys(config.getDetachKeys());
         Exec exec = engineProvider.execs().create(container, config);
         return Reply.json(201, JsonOut.object(out -> out.text("Id", exec.id())));
@@ -50,8 +50,8 @@ public final class ExecEndpoints {
             return Reply.empty(200);
         }
         return new Reply.Hijacked(stream -> {
-            // The process has the terminal that it was made with; this says how the client reads the stream, and on one
-            // without frames errors could not be told from the rest.
+            // The process's terminal was fixed at creation; this flag only selects the stream format. A raw stream
+            // omits stderr, which could not be distinguished from stdout.
             boolean plain = request.getTty();
             StreamFrames.Listener listener = new StreamFrames.Listener(
                     stream,
@@ -64,7 +64,8 @@ public final class ExecEndpoints {
                 try {
                     exec.start(height, width);
                 } catch (EngineException e) {
-                    // The stream has begun: as with Docker the reason is its text, and the exit code can be asked for.
+                    // The stream has already started. As in Docker, the error is sent as output, and the exit code is
+                    // available through inspect.
                     byte[] text = (e.text() + "\r\n").getBytes(StandardCharsets.UTF_8);
                     stream.write(StreamFrames.framed(StreamFrames.STDOUT, plain, text, text.length));
                     return;
@@ -84,13 +85,14 @@ public final class ExecEndpoints {
                 ? StdinForwarder.start(stream, keys, exec::writeInput, exec::closeInput, () -> gone.complete(null))
                 : null;
         try {
-            // A client asks for the exit code when its stream has ended, so it must be there by then.
+            // Clients request the exit code when the stream ends, so it must be recorded first.
             CompletableFuture.anyOf(gone, CompletableFuture.allOf(listener.finished(), exec.exit()))
                     .get();
         } finally {
             if (feeder != null) {
                 feeder.interrupt();
-                // Nobody can come back to this terminal. Who leaves by the keys wants the rest to go on.
+                // An exec terminal cannot be reattached, so hang up, unless the client detached to leave the process
+                // running.
                 if (keys != null && !keys.detached()) {
                     exec.hangUp();
                 }

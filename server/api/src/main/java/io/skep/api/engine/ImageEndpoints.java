@@ -86,7 +86,7 @@ public final class ImageEndpoints {
                 summary.clearTarget();
             }
             if (call.version().compareTo(WITHOUT_VIRTUAL_SIZE) < 0 && each.getRepoTagsCount() == 0) {
-                // The words by which old clients know an image without name.
+                // The placeholders that old clients expect for an untagged image.
                 if (each.getRepoDigestsCount() == 0) {
                     summary.addRepoDigests("<none>@<none>");
                 }

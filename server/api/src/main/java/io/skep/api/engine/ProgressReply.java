@@ -52,7 +52,7 @@ final class ProgressReply {
         return of(action, false);
     }
 
-    /** Answers where clients look for every failure in the lines. */
+    /** Reports even early failures in the stream, for endpoints whose clients expect all errors there. */
     static Reply withErrorsInStream(Action action) throws InterruptedException {
         return of(action, true);
     }
@@ -68,7 +68,7 @@ final class ProgressReply {
                 } catch (RuntimeException e) {
                     last = new Update.Failure(e);
                 } catch (Error e) {
-                    // The client must hear of it: it would wait for ever.
+                    // Report it, or the client would hang.
                     updates.put(new Update.Failure(new IllegalStateException(e)));
                     throw e;
                 }
@@ -95,7 +95,7 @@ final class ProgressReply {
         try {
             updates.put(new Update.Progress(progress));
         } catch (InterruptedException e) {
-            // Whoever tells notices at its next wait.
+            // The operation sees the interrupt at its next blocking call.
             Thread.currentThread().interrupt();
         }
     }

@@ -46,7 +46,7 @@ public final class StatsEndpoints {
             return Reply.json(json(first, call));
         }
         if (!streams) {
-            // What a processor did can be told of a period only.
+            // CPU usage needs two samples.
             Thread.sleep(PERIOD);
             return Reply.json(json(container.statistics(first), call));
         }

@@ -12,7 +12,7 @@ final class StdinForwarder {
 
     private StdinForwarder() {}
 
-    /** A client that is gone has ended its input as well. */
+    /** Reads the next chunk, and treats a disconnect as the end of input. */
     private static byte @Nullable [] next(DuplexStream stream) throws InterruptedException {
         try {
             return stream.read();
@@ -25,7 +25,7 @@ final class StdinForwarder {
     /** The stdin of a process. */
     @FunctionalInterface
     interface Sink {
-        /** Takes bytes; false when the process reads no more. */
+        /** Writes bytes. Returns false if the process no longer reads its stdin. */
         boolean feed(byte[] bytes, int offset, int length) throws IOException, InterruptedException;
     }
 
@@ -36,10 +36,10 @@ final class StdinForwarder {
     }
 
     /**
-     * Starts to feed; interrupting the returned thread ends it.
+     * Starts forwarding. Interrupt the returned thread to stop it.
      *
-     * @param keys by which the client can leave a terminal, or null when the process has none
-     * @param leaves called when it left
+     * @param keys the detach keys, or null if the process has no terminal
+     * @param leaves called when the client detaches
      */
     static Thread start(DuplexStream stream, @Nullable DetachKeys keys, Sink sink, EndOfInput end, Runnable leaves) {
         return Thread.ofVirtual().name("api-stdin").start(() -> {
@@ -60,7 +60,7 @@ final class StdinForwarder {
                 if (keys == null) {
                     end.run();
                 } else {
-                    // A terminal has no end that a client could pass on: it leaves, and whoever comes next goes on.
+                    // End of input does not close a terminal: the client detaches, and another can attach later.
                     leaves.run();
                 }
             } catch (InterruptedException | IOException e) {

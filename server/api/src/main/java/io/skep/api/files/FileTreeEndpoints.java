@@ -39,7 +39,7 @@ public final class FileTreeEndpoints {
 
     private Router.Endpoint guarded(Router.Endpoint endpoint) {
         return call -> {
-            // Explains why this node is not a manager.
+            // Fails with the reason if this node is not a manager.
             var _ = new ClusterProvider(node).cluster();
             String stack = FileTreeCalls.stack(call);
             if (!operatesStack.test(stack)) {

@@ -34,14 +34,14 @@ public record Call(
     private static final Set<String> STRICT_YES = Set.of("1", "t", "T", "TRUE", "true", "True");
     private static final Set<String> STRICT_NO = Set.of("0", "f", "F", "FALSE", "false", "False");
 
-    /** Returns the call with another value of a parameter of the path. */
+    /** Returns a copy with one path parameter replaced. */
     public Call withPath(String name, String value) {
         Map<String, String> changed = new LinkedHashMap<>(path);
         changed.put(name, value);
         return new Call(method, version, changed, query, headers, body, input);
     }
 
-    /** Returns a parameter of the path, which the route promises. */
+    /** Returns a path parameter, which the route must declare. */
     public String path(String name) {
         String value = path.get(name);
         if (value == null) {
@@ -50,18 +50,18 @@ public record Call(
         return value;
     }
 
-    /** Returns a parameter of the query, the empty text when it is absent. */
+    /** Returns a query parameter, or an empty string if it is absent. */
     public String query(String name) {
         List<String> values = query.get(name);
         return values == null || values.isEmpty() ? "" : values.getFirst();
     }
 
-    /** Returns a boolean of the query: anything but the known words for no is a yes. */
+    /** Parses a boolean query parameter leniently: any value but the known false ones is true. */
     public boolean flag(String name) {
         return !NO.contains(query(name).trim().toLowerCase(Locale.ROOT));
     }
 
-    /** Returns a boolean of the query that must be spelled as one; absent is no. */
+    /** Parses a boolean query parameter strictly. An absent one is false. */
     public boolean strictFlag(String name) {
         String value = query(name);
         if (value.isEmpty() || STRICT_NO.contains(value)) {
@@ -73,7 +73,7 @@ public record Call(
         throw new ApiException(400, "invalid value for " + name + ": " + value);
     }
 
-    /** Returns the version index that an update of an object must name. */
+    /** Returns the object version that an update request must specify. */
     public long versionIndex(String kind) {
         String raw = query("version");
         try {

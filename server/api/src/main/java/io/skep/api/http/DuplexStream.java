@@ -5,18 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A bidirectional stream, as used by attach and exec. */
 public interface DuplexStream extends ResponseStream {
-    /**
-     * Tells the client that the stream begins; what is written before waits for it.
-     *
-     * @param contentType of what is written
-     */
+    /** Sends the response headers. Writes block until this is called. */
     void begin(String contentType);
 
     /**
-     * Waits for the next bytes of the client.
+     * Blocks until the client sends bytes.
      *
-     * @return null when the client has ended its sending
-     * @throws IOException when the client is gone
+     * @return null if the client has closed its sending side
+     * @throws IOException if the client has disconnected
      */
     byte @Nullable [] read() throws IOException, InterruptedException;
 }

@@ -20,9 +20,7 @@ import org.jspecify.annotations.Nullable;
  * match, except for labels, where all must.
  */
 public record Filters(Map<String, Set<String>> values) {
-    /**
-     * More steps than the search for any pattern in a name takes, unless the pattern tries the same again and again.
-     */
+    /** More steps than any pattern needs to match a name, unless it backtracks excessively. */
     private static final int PATTERN_STEPS_MAX = 1_000_000;
 
     /**
@@ -84,14 +82,14 @@ public record Filters(Map<String, Set<String>> values) {
         return values.getOrDefault(key, Collections.emptySet());
     }
 
-    /** Returns whether no value is asked for, or one of those asked for begins the given one. */
+    /** Returns whether the filter is unset, or one of its values is a prefix of {@code value}. */
     public boolean matchesPrefix(String key, String value) {
         Set<String> wanted = get(key);
         return wanted.isEmpty() || wanted.stream().anyMatch(value::startsWith);
     }
 
     /**
-     * Returns whether no value is asked for, the value itself is, or one of those asked for is a pattern found in it.
+     * Returns whether the filter is unset, or one of its values equals {@code value} or matches part of it as a regex.
      */
     public boolean matchesPattern(String key, String value) {
         Set<String> wanted = get(key);
@@ -147,7 +145,7 @@ public record Filters(Map<String, Set<String>> values) {
         return wanted.isEmpty() || wanted.contains(value);
     }
 
-    /** Returns whether all asked for labels, each {@code name} or {@code name=value}, are there. */
+    /** Returns whether the labels match every filter value, each {@code name} or {@code name=value}. */
     public boolean matchesLabels(String key, Map<String, String> labels) {
         for (String wanted : get(key)) {
             int equals = wanted.indexOf('=');
@@ -160,12 +158,12 @@ public record Filters(Map<String, Set<String>> values) {
         return true;
     }
 
-    /** Returns whether a prune takes what has these labels. */
+    /** Applies the {@code label} and {@code label!} filters of a prune. */
     public boolean matchesPruneLabels(Map<String, String> labels) {
         return matchesLabels("label", labels) && !(has("label!") && matchesLabels("label!", labels));
     }
 
-    /** Returns what a prune takes, by its labels and by when it was made. */
+    /** Returns a predicate that selects objects to prune by their labels and creation time. */
     public BiPredicate<Map<String, String>, Timestamp> prunePredicate() {
         Timestamp until = get("until").stream()
                 .findFirst()
@@ -176,9 +174,9 @@ public record Filters(Map<String, Set<String>> values) {
     }
 
     /**
-     * Returns the one boolean asked for under a key.
+     * Returns the value of a boolean filter.
      *
-     * @throws ApiException 400 when it is no boolean
+     * @throws ApiException 400 if it is not a boolean
      */
     public boolean flag(String key) {
         boolean found = false;

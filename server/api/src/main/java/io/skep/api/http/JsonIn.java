@@ -95,7 +95,7 @@ public final class JsonIn {
         return path.isEmpty() ? name : path + "." + name;
     }
 
-    /** Returns the fields by their names in any case. */
+    /** Returns the fields, with case-insensitive keys. */
     public Map<String, @Nullable Object> fields() {
         return fields;
     }
@@ -104,7 +104,7 @@ public final class JsonIn {
         return fields.get(name) != null;
     }
 
-    /** Returns the text of a field, and the empty one when it is absent. */
+    /** Returns a string field, or an empty string if it is absent. */
     public String text(String name) {
         Object value = fields.get(name);
         if (value == null) {
@@ -154,7 +154,7 @@ public final class JsonIn {
         if (!(value instanceof BigDecimal decimal)) {
             throw mismatch(pathOf(name), value, "number");
         }
-        // A huge exponent would make a number of as many digits.
+        // Reject huge exponents, which would expand to that many digits.
         if ((decimal.scale() > 0 && decimal.stripTrailingZeros().scale() > 0) || decimal.scale() < -20) {
             throw new ApiException(400, "invalid JSON: field " + pathOf(name) + " is not an integer in range");
         }
@@ -188,7 +188,7 @@ public final class JsonIn {
                 .build();
     }
 
-    /** Returns bytes given in base64, none when absent. */
+    /** Decodes a base64 field; empty if it is absent. */
     public ByteString bytes(String name) {
         String text = text(name);
         try {
@@ -265,7 +265,7 @@ public final class JsonIn {
         return map;
     }
 
-    /** Returns the field as the tree it was read into. */
+    /** Returns a field's raw JSON tree. */
     @Nullable
     public Object tree(String name) {
         return fields.get(name);

@@ -32,7 +32,7 @@ public final class JsonOut {
 
     private JsonOut() {}
 
-    /** Returns the text of one object. */
+    /** Serializes an object. */
     public static byte[] object(Consumer<JsonOut> fields) {
         JsonOut out = new JsonOut();
         out.writer.beginObject();
@@ -41,7 +41,7 @@ public final class JsonOut {
         return out.writer.result();
     }
 
-    /** Returns the text of an array of objects; an empty one is {@code []}. */
+    /** Serializes an array of objects; an empty one is {@code []}. */
     public static <T> byte[] array(Collection<T> items, BiConsumer<JsonOut, T> fields) {
         JsonOut out = new JsonOut();
         out.writer.beginArray();
@@ -54,14 +54,14 @@ public final class JsonOut {
         return out.writer.result();
     }
 
-    /** Returns the text of one string. */
+    /** Serializes a string. */
     public static byte[] string(String value) {
         JsonOut out = new JsonOut();
         out.value(value);
         return out.writer.result();
     }
 
-    /** Returns the text of a tree as {@link JsonIn} reads them. */
+    /** Serializes a tree in the form that {@link JsonIn} parses to. */
     public static String tree(Object tree) {
         JsonOut out = new JsonOut();
         out.value(tree);
@@ -94,9 +94,7 @@ public final class JsonOut {
         }
     }
 
-    /**
-     * Returns a text that JSON can hold: of a file's name, which is bytes, what is no UTF-8 becomes U+FFFD as in Go.
-     */
+    /** Replaces unpaired surrogates, which represent the non-UTF-8 bytes of file names, with U+FFFD as Go does. */
     private static String unicode(String text) {
         for (int at = 0; at < text.length(); at++) {
             if (Character.isSurrogate(text.charAt(at))) {
@@ -142,7 +140,7 @@ public final class JsonOut {
         }
     }
 
-    /** Writes a 32 bit float with the digits that Go writes for it: the shortest that name it. */
+    /** Writes a 32-bit float as Go does, with the fewest digits that identify it. */
     public void ratio(String name, float value) {
         writer.name(name);
         if (value == (long) value) {
@@ -265,7 +263,7 @@ public final class JsonOut {
         }
     }
 
-    /** Writes the fields of an object that is a tree. */
+    /** Writes all entries of a map as fields of the current object. */
     public void fields(Map<String, @Nullable Object> object) {
         object.forEach(this::tree);
     }

@@ -56,7 +56,7 @@ public sealed interface Reply {
         void writeTo(ResponseStream out) throws IOException, InterruptedException;
     }
 
-    /** Returns the fields of a document that was read, to be changed and written. */
+    /** Returns a modifiable shallow copy of a parsed JSON object. */
     static Map<String, @Nullable Object> mutableCopy(Map<?, ?> document) {
         Map<String, @Nullable Object> copy = new LinkedHashMap<>();
         document.forEach((name, value) -> copy.put(String.valueOf(name), value));

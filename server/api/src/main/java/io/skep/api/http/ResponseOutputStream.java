@@ -8,7 +8,7 @@ import java.util.Arrays;
 
 /** Adapts a response body to an {@link OutputStream}. Each write is sent immediately as one chunk. */
 public final class ResponseOutputStream extends OutputStream {
-    /** A write waits until the client took the piece: the larger it is, the fewer the waits. */
+    /** Each write blocks until its chunk is sent, so larger chunks mean fewer waits. */
     private static final int PIECE_BYTES = 256 << 10;
 
     private final ResponseStream out;
@@ -17,7 +17,7 @@ public final class ResponseOutputStream extends OutputStream {
         this.out = out;
     }
 
-    /** Returns a stream that gathers small writes into pieces worth sending. */
+    /** Returns a stream that buffers small writes into larger chunks. */
     public static OutputStream buffered(ResponseStream out) {
         return new BufferedOutputStream(new ResponseOutputStream(out), PIECE_BYTES);
     }

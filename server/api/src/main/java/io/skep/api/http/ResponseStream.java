@@ -6,13 +6,16 @@ import java.nio.ByteBuffer;
 /** A response body that is written in chunks. */
 public interface ResponseStream {
     /**
-     * Sends a piece at once and returns when the connection took it.
+     * Sends a chunk immediately, and blocks until the connection has accepted it.
      *
-     * @throws IOException when the client is gone
+     * @throws IOException if the client has disconnected
      */
     void write(byte[] piece) throws IOException, InterruptedException;
 
-    /** Sends a header and the start of an array as one piece. The caller may reuse the array afterwards. */
+    /**
+     * Sends a header and the first {@code length} payload bytes as one chunk. The caller may reuse the array
+     * afterwards.
+     */
     default void write(byte[] header, byte[] payload, int length) throws IOException, InterruptedException {
         write(ByteBuffer.allocate(header.length + length)
                 .put(header)
@@ -20,6 +23,9 @@ public interface ResponseStream {
                 .array());
     }
 
-    /** Calls the action once, on any thread, when the client has gone or the server stops; at once if that is so. */
+    /**
+     * Runs the action once, on any thread, when the client disconnects or the server stops; immediately if that has
+     * already happened.
+     */
     void onEnd(Runnable action);
 }

@@ -27,7 +27,7 @@ public final class Router {
     public static final String VERSION_HEADER = "Skep-Api-Version";
 
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
-    /** {@code /v2/} is no version of this API, but the prefix of the registry API. */
+    /** Excludes {@code /v2/}, which is the prefix of the registry API. */
     private static final Pattern VERSIONED = Pattern.compile("/v(?!2/)([0-9]+(?:\\.[0-9]+)?)(/.*)");
 
     private static final Pattern PARAMETER = Pattern.compile("\\{([a-z]+)(\\.\\.\\.)?\\}");
@@ -52,7 +52,7 @@ public final class Router {
     /** Runs before the endpoint and may respond in its place, for example to deny or forward the request. */
     @FunctionalInterface
     public interface Interceptor {
-        /** Returns null when the endpoint is to answer as ever. */
+        /** Returns a response, or null to let the endpoint handle the request. */
         @Nullable
         Reply intercept(MatchedRequest request, Call call) throws Exception;
     }
@@ -63,19 +63,19 @@ public final class Router {
     /**
      * Adds an endpoint.
      *
-     * @param pattern a path whose parameters stand in braces: <code>{id}</code> takes one segment, <code>{name...}
-     *     </code> also several; the first segment is fixed
+     * @param pattern a path with parameters in braces: {@code {id}} matches one segment, and {@code {name...}} one or
+     *     more; the first segment must be literal
      */
     public void add(String method, String pattern, Endpoint endpoint) {
         add(method, pattern, endpoint, InputMode.WHOLE);
     }
 
-    /** Adds an endpoint that reads its body while it comes, however long it is. */
+    /** Adds an endpoint that streams its request body, without a size limit. */
     public void addStreamed(String method, String pattern, Endpoint endpoint) {
         add(method, pattern, endpoint, InputMode.STREAMED);
     }
 
-    /** Adds an endpoint that may take the whole connection over, with a {@link Reply.Hijacked}. */
+    /** Adds an endpoint that may hijack the connection with a {@link Reply.Hijacked}. */
     public void addHijacking(String method, String pattern, Endpoint endpoint) {
         add(method, pattern, endpoint, InputMode.CONNECTION);
     }
@@ -116,17 +116,17 @@ public final class Router {
         minimum = version;
     }
 
-    /** Asks that first for each request that has an endpoint. */
+    /** Sets the interceptor, which runs first for every request that matches a route. */
     public void setInterceptor(Interceptor first) {
         interceptor = first;
     }
 
-    /** Answers a request; refusals and failures become replies too. */
+    /** Handles a request. Exceptions become error responses. */
     public Reply handle(String method, String uri, HttpHeaders headers, ByteString body) {
         return handle(method, uri, headers, body, body.newInput());
     }
 
-    /** Answers a request whose body comes as a stream. */
+    /** Handles a request with a streamed body. */
     public Reply handle(String method, String uri, HttpHeaders headers, InputStream input) {
         return handle(method, uri, headers, ByteString.EMPTY, input);
     }
@@ -135,12 +135,12 @@ public final class Router {
         try {
             return route(method, uri, headers, body, input);
         } catch (Throwable e) {
-            // Errors too: the client would wait for ever.
+            // Includes Errors, or the client would hang.
             return errorReply(method, uri, e);
         }
     }
 
-    /** Returns what a request is answered that failed so. */
+    /** Maps a request's failure to an error response. */
     public Reply errorReply(String method, String uri, Throwable cause) {
         return switch (cause) {
             case ApiException e -> toReply(e.status(), e);
@@ -173,7 +173,7 @@ public final class Router {
      */
     public record RouteMatch(String route, List<String> pathParameters) {}
 
-    /** Returns what a request is for, or null when there is no such endpoint. */
+    /** Returns the route that matches a request, or null if there is none. */
     @Nullable
     public RouteMatch match(String method, String uri) {
         String path;
@@ -196,7 +196,7 @@ public final class Router {
         return null;
     }
 
-    /** Returns how the endpoint of a request wants its body. */
+    /** Returns the input mode of a request's endpoint. */
     public InputMode inputMode(String method, String uri) {
         String path = pathOf(uri);
         String bare = withoutVersion(path);
@@ -213,7 +213,7 @@ public final class Router {
         String path;
         Map<String, List<String>> query = new LinkedHashMap<>();
         try {
-            // Byte by byte, as the name of a file need not be UTF-8.
+            // Decode as raw bytes, because file names need not be UTF-8.
             QueryStringDecoder decoder = new QueryStringDecoder(uri, StandardCharsets.ISO_8859_1);
             path = text(decoder.path());
             decoder.parameters()

@@ -29,7 +29,7 @@ public final class StreamFrames {
                 : "application/vnd.docker.multiplexed-stream";
     }
 
-    /** Returns what a log says beside a line, as one word. */
+    /** Formats a log line's attributes as comma-separated, URL-encoded pairs. */
     public static String details(Map<String, String> details) {
         return new TreeMap<>(details)
                 .entrySet().stream()
@@ -41,7 +41,7 @@ public final class StreamFrames {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    /** Adds what stands before so many bytes of a stream; a terminal has one stream and no frames. */
+    /** Writes the frame header for a payload. Terminal output is a single stream and has no headers. */
     public static void header(ByteArrayOutputStream out, int stream, boolean terminal, int length) {
         out.writeBytes(header(stream, terminal, length));
     }
@@ -78,7 +78,7 @@ public final class StreamFrames {
             this.stderr = stderr;
         }
 
-        /** Returns what completes when nothing more comes. */
+        /** Returns a future that completes when the output ends or the client disconnects. */
         public CompletableFuture<Void> finished() {
             return over;
         }

@@ -23,10 +23,10 @@ public final class TimeParameters {
     private TimeParameters() {}
 
     /**
-     * Reads seconds since 1970, maybe with a fraction, or RFC 3339, maybe without the zone, which is this host's then,
-     * or without the time of the day.
+     * Parses a Unix timestamp with an optional fraction, or RFC 3339 with an optional time of day and zone. The zone
+     * defaults to this host's.
      *
-     * @throws ApiException 400 when it is neither
+     * @throws ApiException 400 if the text is neither
      */
     public static Timestamp parse(String name, String text) {
         try {
@@ -63,9 +63,9 @@ public final class TimeParameters {
     }
 
     /**
-     * Reads what {@link #parse} reads, or how long ago it was, in Go's words: 1h30m.
+     * Parses a time as {@link #parse} does, or a Go duration before {@code now}, such as 1h30m.
      *
-     * @throws ApiException 400 when it is none of them
+     * @throws ApiException 400 if the text is neither
      */
     public static Instant parseTimeOrDuration(String name, String text, Instant now) {
         Matcher whole = AGO.matcher(text);

@@ -41,7 +41,7 @@ public final class ClusterJson {
 
     private ClusterJson() {}
 
-    /** Writes what {@code GET /swarm} answers. */
+    /** Writes the response of {@code GET /swarm}. */
     public static void writeSwarm(JsonOut out, Cluster cluster) {
         writeInfo(out, cluster);
         out.object("JoinTokens", tokens -> {
@@ -50,7 +50,7 @@ public final class ClusterJson {
         });
     }
 
-    /** Writes what {@code docker info} shows of the cluster: all but the join tokens. */
+    /** Writes the cluster for {@code docker info}: everything but the join tokens. */
     public static void writeInfo(JsonOut out, Cluster cluster) {
         out.text("ID", cluster.getId());
         CommonJson.meta(out, cluster.getMeta());
@@ -131,9 +131,9 @@ public final class ClusterJson {
     }
 
     /**
-     * Reads the settings of a cluster; what is absent or zero gets its default.
+     * Parses a cluster spec. Absent and zero fields get their defaults.
      *
-     * @throws ApiException 400 when a value is unknown
+     * @throws ApiException 400 if a value is unknown
      */
     public static ClusterSpec readSpec(JsonIn in) {
         ClusterSpec.Builder spec = DEFAULTS.toBuilder().setAnnotations(CommonJson.annotations(in));

@@ -34,7 +34,7 @@ public final class ContainerJson {
     /** A container port, with its host address and port if it is published. */
     public record Port(String address, int privatePort, int publicPort, String protocol) {}
 
-    // ---- in lists
+    // ---- list
 
     /** Writes an entry of the container list. The disk usage {@code size} is null unless it was requested. */
     public static void summary(
@@ -87,7 +87,7 @@ public final class ContainerJson {
         return text.toString();
     }
 
-    /** Returns how long a container has been what it is, in the words of {@code docker ps}. */
+    /** Returns the STATUS column of {@code docker ps}, such as "Up 5 minutes". */
     static String status(ContainerState state, Instant now) {
         return switch (state.getStatus()) {
             case CREATED, UNRECOGNIZED -> "Created";
@@ -112,7 +112,7 @@ public final class ContainerJson {
         return humanDuration(Duration.between(Times.of(time), now));
     }
 
-    /** Returns a duration as Docker tells it to people. */
+    /** Formats a duration in Docker's human-readable form. */
     static String humanDuration(Duration duration) {
         long seconds = duration.toSeconds();
         long minutes = duration.toMinutes();
@@ -148,7 +148,7 @@ public final class ContainerJson {
         return status == ContainerStatus.RUNNING || status == ContainerStatus.PAUSED;
     }
 
-    /** Returns the ports that a container offers while it runs. */
+    /** Returns a container's exposed and published ports; empty unless it is running or paused. */
     public static List<Port> ports(ContainerRecord record) {
         List<Port> ports = new ArrayList<>();
         if (!isUp(record)) {
@@ -201,7 +201,7 @@ public final class ContainerJson {
         return networks;
     }
 
-    // ---- one by one
+    // ---- inspect
 
     /**
      * Inspect data that is not part of the container's record.
@@ -273,7 +273,10 @@ public final class ContainerJson {
         return directory == null ? "" : directory.resolve(name).toString();
     }
 
-    /** Who limits memory alone gets as much swap; it is not kept so, as it follows later changes of the memory. */
+    /**
+     * With only a memory limit, swap defaults to the same amount. The default is not stored, so that it follows updates
+     * of the limit.
+     */
     private static HostConfig withDefaultSwap(HostConfig host) {
         long memory = host.getResources().getMemory();
         if (memory <= 0 || host.getResources().getMemorySwap() != 0) {

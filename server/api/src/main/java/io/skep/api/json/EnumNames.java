@@ -18,11 +18,11 @@ public final class EnumNames {
     }
 
     /**
-     * Reads a name in any case, with dashes or underscores.
+     * Parses a case-insensitive name with dashes or underscores.
      *
-     * @param otherwise what the empty text stands for
-     * @param refusal text of the error, with {@code %s} where the unknown value stands
-     * @throws ApiException 400 when there is no such value
+     * @param otherwise the value for an empty string
+     * @param refusal the error message, with {@code %s} for the unknown value
+     * @throws ApiException 400 if the value is unknown
      */
     public static <E extends Enum<E> & ProtocolMessageEnum> E parse(String text, E otherwise, String refusal) {
         if (text.isEmpty()) {

@@ -30,9 +30,9 @@ public final class NetworkJson {
     public record AttachedService(Service service, String address, Map<Task, String> tasks) {}
 
     /**
-     * Writes a network of the cluster as {@code /networks} shows it.
+     * Writes a swarm network as {@code /networks} shows it.
      *
-     * @param services added when a verbose answer is asked for
+     * @param services null unless a verbose response was requested
      */
     public static void write(
             JsonOut out, Network network, @Nullable List<AttachedService> services, ApiVersion version) {
@@ -133,9 +133,9 @@ public final class NetworkJson {
     }
 
     /**
-     * Reads what {@code POST /networks/create} asks for.
+     * Parses the body of {@code POST /networks/create}.
      *
-     * @throws ApiException 400 when it asks for what a network of a cluster cannot have
+     * @throws ApiException 400 if an option is invalid for a swarm network
      */
     public static NetworkSpec readSpec(JsonIn in) {
         if (in.flag("ConfigOnly")) {

@@ -19,7 +19,7 @@ public final class NodeJson {
     /**
      * Writes a node.
      *
-     * @param member its part in the quorum, or null when it has none
+     * @param member its Raft membership, or null if it is not a member
      */
     public static void write(JsonOut out, Node node, @Nullable Member member) {
         out.text("ID", node.getId());

@@ -41,12 +41,12 @@ public final class RecordJson {
 
     // ---- writing
 
-    /** Returns the text of a record. */
+    /** Serializes a record. */
     public static byte[] object(Message message) {
         return JsonOut.object(out -> out.fields(fields(message)));
     }
 
-    /** Returns the text of a list of records. */
+    /** Serializes a list of records. */
     public static <T extends Message> byte[] array(Collection<T> messages) {
         return JsonOut.array(messages, (out, message) -> out.fields(fields(message)));
     }
@@ -86,7 +86,7 @@ public final class RecordJson {
         fields.put(field.getJsonName(), value(message, field));
     }
 
-    /** Whether a list was asked for empty. */
+    /** Returns whether the client explicitly sent an empty list. */
     private static boolean isExplicitlyEmpty(Message message, FieldDescriptor field) {
         String flag = field.getOptions().getExtension(Json.givenIn);
         return !flag.isEmpty()
@@ -170,10 +170,10 @@ public final class RecordJson {
     // ---- reading
 
     /**
-     * Reads the body of a request.
+     * Parses a request body.
      *
-     * @param empty an instance of the record that is wanted
-     * @throws ApiException 400 when a field is of another type, or is one that this engine cannot honour
+     * @param empty the default instance of the record type
+     * @throws ApiException 400 if a field has the wrong type or is not supported
      */
     public static <T extends Message> T read(Call call, T empty) {
         return read(call.json().fields(), empty, call.version());
@@ -315,7 +315,7 @@ public final class RecordJson {
 
     private static long integer(Object value, String path, long least, BigInteger most) {
         BigDecimal number = require(BigDecimal.class, value, path, "number");
-        // A huge exponent would make a number of as many digits.
+        // Reject huge exponents, which would expand to that many digits.
         if ((number.scale() > 0 && number.stripTrailingZeros().scale() > 0) || number.scale() < -20) {
             throw new ApiException(400, "invalid JSON: field " + path + " is not an integer in range");
         }
@@ -350,7 +350,7 @@ public final class RecordJson {
         return path.isEmpty() ? name : path + "." + name;
     }
 
-    /** Whether a value asks for nothing: Go's clients send zero values of fields that nobody set. */
+    /** Returns whether a value is a Go zero value, which Go clients send for unset fields. */
     private static boolean isZeroValue(@Nullable Object value) {
         return switch (value) {
             case null -> true;

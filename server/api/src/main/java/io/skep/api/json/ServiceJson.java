@@ -46,7 +46,7 @@ public final class ServiceJson {
     /**
      * Writes a service.
      *
-     * @param progress added when asked for
+     * @param progress the task counts; null unless requested
      */
     public static void write(JsonOut out, Service service, @Nullable TaskCounts progress) {
         out.text("ID", service.getId());
@@ -235,7 +235,7 @@ public final class ServiceJson {
         });
     }
 
-    /** Returns the service with all that the cluster assumes where its spec says nothing. */
+    /** Returns the service with the cluster's defaults in the unset fields of its spec. */
     public static Service withDefaults(Service service) {
         ServiceSpec.Builder spec = service.getSpec().toBuilder();
         spec.setTask(withDefaults(spec.getTask()));

@@ -60,9 +60,9 @@ final class TaskSpecJson {
     }
 
     /**
-     * Reads a task template.
+     * Parses a task template.
      *
-     * @throws ApiException 400 when it is not that of a container, or a value is unknown
+     * @throws ApiException 400 if it is not a container task, or a value is unknown
      */
     static TaskSpec read(JsonIn in, ApiVersion version) {
         String runtime = in.text("Runtime");

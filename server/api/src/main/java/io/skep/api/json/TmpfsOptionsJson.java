@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class TmpfsOptionsJson {
     private TmpfsOptionsJson() {}
 
-    /** Returns the list that the text holds, and null when a foreign manager stored something else there. */
+    /** Parses stored options. Returns null if another manager implementation stored text that is not JSON. */
     static @Nullable Object parse(String text) {
         try {
             return JsonIn.parseTree(text.getBytes(StandardCharsets.UTF_8));
@@ -21,9 +21,9 @@ final class TmpfsOptionsJson {
     }
 
     /**
-     * Returns the text for nodes.
+     * Encodes the options for nodes.
      *
-     * @throws ApiException 400 when it is not a list of lists of strings
+     * @throws ApiException 400 if they are not a list of lists of strings
      */
     static String text(List<?> options) {
         for (Object option : options) {

@@ -81,7 +81,7 @@ public final class ClusterBuildNodes implements BuildNodes {
                 machine.startsWith("armv") ? machine.substring("arm".length(), "armv7".length()) : "");
     }
 
-    /** Says how well a node runs programs of all platforms: as well as of the worst. */
+    /** Returns the largest distance between a node's platform and any of these platforms. */
     private static int distance(Node node, Collection<OciPlatform> platforms) {
         OciPlatform own = platform(node);
         return platforms.stream()

@@ -25,11 +25,11 @@ final class DockerNodeContainers {
 
     private DockerNodeContainers() {}
 
-    /** @throws ApiException 501 for all else */
+    /** @throws ApiException 501 for any request but inspect and logs */
     static Reply handle(
             Router.MatchedRequest asked, Call call, ClusterAccess cluster, ClusterState state, Task task, Node node) {
         return switch (asked.route()) {
-            // Clients ask for it before they ask for logs.
+            // Clients inspect a container before they request its logs.
             case "GET /containers/{id}/json" ->
                 Reply.json(JsonOut.object(out ->
                         ContainerJson.inspect(out, TaskContainerRecord.of(state, task), NOTHING_MORE, call.version())));

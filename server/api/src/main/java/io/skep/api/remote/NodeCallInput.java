@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeCallInput extends InputStream {
     private static final int QUEUED_BYTES_MAX = 256 << 10;
-    /** The end of the body, or of what is typed. */
+    /** Marks the end of the request body, or of the hijacked input. */
     private static final ByteString END = ByteString.EMPTY;
 
     private final Deque<ByteString> pieces = new ArrayDeque<>();
@@ -33,9 +33,9 @@ public final class NodeCallInput extends InputStream {
     private @Nullable IOException gone;
 
     /**
-     * Begins to take in messages.
+     * Starts receiving messages.
      *
-     * @param first was taken in already
+     * @param first the message that the caller has already read
      */
     public NodeCallInput(NodeCallStream<NodeAnswer, NodeRequest> messages, NodeRequest first) {
         this.pump = Thread.ofVirtual().name("node-call-input").unstarted(() -> pump(messages, first));
@@ -78,10 +78,10 @@ public final class NodeCallInput extends InputStream {
     }
 
     /**
-     * Waits for the next bytes.
+     * Blocks until the next chunk arrives.
      *
-     * @return null at the end of the body, or of what is typed, also when asked again
-     * @throws IOException when the caller is gone
+     * @return null at the end of the body or of the hijacked input, also on repeated calls
+     * @throws IOException if the caller has disconnected
      */
     public synchronized @Nullable ByteString nextChunk() throws IOException, InterruptedException {
         while (pieces.isEmpty()) {
@@ -100,7 +100,7 @@ public final class NodeCallInput extends InputStream {
         return piece;
     }
 
-    /** Goes on with what comes after the end of the body. */
+    /** Skips the end marker of the body, so that the hijacked input can be read. */
     public synchronized void skipBodyEnd() {
         ByteString next = pieces.peek();
         if (next != null && next.isEmpty()) {
@@ -149,7 +149,7 @@ public final class NodeCallInput extends InputStream {
         return count;
     }
 
-    /** Calls the action once the caller is gone; at once if that is so. */
+    /** Runs the action when the caller disconnects; immediately if it already has. */
     public void onEnd(Runnable action) {
         synchronized (this) {
             if (gone == null) {
@@ -160,7 +160,7 @@ public final class NodeCallInput extends InputStream {
         action.run();
     }
 
-    /** Nothing is wanted any more: waits until the caller has hung up. */
+    /** Discards further input and waits until the caller disconnects. */
     public void awaitEnd() throws InterruptedException {
         synchronized (this) {
             unwanted = true;

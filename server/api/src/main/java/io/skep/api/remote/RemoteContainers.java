@@ -82,10 +82,10 @@ public final class RemoteContainers implements Router.Interceptor {
     }
 
     /**
-     * Asks the node that has a container.
+     * Dispatches a request to the node that runs a container.
      *
-     * @param reference what the request calls the container
-     * @param found the container that is meant
+     * @param reference the container's name or ID as given in the request
+     * @param found the resolved container
      */
     public Reply dispatch(
             Router.MatchedRequest request,
@@ -99,7 +99,9 @@ public final class RemoteContainers implements Router.Interceptor {
                 : DockerNodeContainers.handle(request, call, cluster, cluster.localState(), found.task(), found.node());
     }
 
-    /** Returns what {@code GET /exec/{id}/json} says of a process wherever it is, or null when there is none. */
+    /**
+     * Returns the response of {@code GET /exec/{id}/json} for an exec process on any node, or null if it is not found.
+     */
     @Nullable
     public Map<?, ?> process(ClusterAccess cluster, String reference) throws IOException, InterruptedException {
         Target target = process(cluster.localState(), reference);
@@ -127,7 +129,7 @@ public final class RemoteContainers implements Router.Interceptor {
         }
     }
 
-    /** Asks a node for something that is not about what a user wrote. */
+    /** Sends a node a GET request that originates from this manager, not from a client. */
     static Reply dispatch(ClusterAccess cluster, Node node, String path, String query, ApiVersion version)
             throws IOException, InterruptedException {
         Router.MatchedRequest request = new Router.MatchedRequest(
@@ -135,7 +137,7 @@ public final class RemoteContainers implements Router.Interceptor {
         return forward(cluster, request, internalRequest(query, version), "", new Target(node, ""));
     }
 
-    /** Returns a request of this manager itself. */
+    /** Creates a GET request that originates from this manager. */
     static Call internalRequest(String query, ApiVersion version) {
         return new Call(
                 "GET",
@@ -160,7 +162,7 @@ public final class RemoteContainers implements Router.Interceptor {
         }
     }
 
-    /** Looks a container up; one that this manager has not heard of yet may be known to the others. */
+    /** Looks up a container in the local state, and then in the latest state, because this manager may lag behind. */
     private static TaskContainers.@Nullable TaskContainer container(ClusterAccess cluster, String reference) {
         TaskContainers.TaskContainer found = TaskContainers.find(cluster.localState(), reference);
         return found == null ? TaskContainers.find(cluster.read(), reference) : found;
@@ -193,7 +195,7 @@ public final class RemoteContainers implements Router.Interceptor {
             if (e.code() != CommandException.Code.NOT_FOUND) {
                 throw e;
             }
-            // Not found, as "docker inspect" is to look for a task of that name then.
+            // 404, so that "docker inspect" continues with a task of that name.
             throw new ApiException(
                     404,
                     "the container is on node " + name + ", which is unreachable or runs an older Skep version;"
@@ -207,7 +209,7 @@ public final class RemoteContainers implements Router.Interceptor {
                 : reply;
     }
 
-    /** Returns what is asked, with the full id, which needs no escapes, in place of what the user wrote. */
+    /** Returns the request path with the user's reference replaced by the full ID, which needs no escaping. */
     private static String path(Router.MatchedRequest request, String reference, String id) {
         String head = request.path().substring(0, request.path().indexOf('/', 1) + 1);
         String rest = request.path().substring(head.length() + reference.length());

@@ -151,7 +151,7 @@ public final class SwarmContainerList {
                 answers.put(nodes.get(i).getId(), answer(nodes.get(i), asked.get(i)));
             }
         } finally {
-            // Nobody waits for those that are late.
+            // Cancel the queries that timed out, without waiting for them.
             threads.shutdownNow();
         }
         return answers;

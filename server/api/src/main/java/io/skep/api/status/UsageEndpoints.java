@@ -56,7 +56,7 @@ public final class UsageEndpoints {
 
     private record TaskResult(Task task, TaskUsage usage) {}
 
-    /** Takes the cluster as the caller sees it. */
+    /** @param clusterProvider provides the caller's view of the cluster */
     public UsageEndpoints(ClusterProvider clusterProvider) {
         this.clusterProvider = clusterProvider;
     }

@@ -77,13 +77,13 @@ public final class NetworkEndpoints {
             }
         }
         ClusterAccess cluster = clusterProvider.clusterOrNull();
-        // Where there is no swarm, or it is in trouble, the local networks would still be listed.
+        // Local networks are listed even if there is no swarm or it is unavailable.
         ClusterState state = cluster == null ? ClusterState.empty() : latestState(cluster);
         Set<String> used = filters.has("dangling") ? used(state) : Set.of();
         List<NetworkRecord> local = local().stream()
                 .filter(network -> !isRemovedFromSwarm(network, state))
                 .toList();
-        // Of a network that each node makes for itself, it is this node's that is shown.
+        // If this node has its own instance of a swarm network, show that instance.
         Set<String> made = local.stream().map(NetworkRecord::getId).collect(Collectors.toSet());
         List<Network> networks = ObjectLookup.list(
                 state,
@@ -108,7 +108,7 @@ public final class NetworkEndpoints {
         return Reply.json(JsonOut.array(shown, (out, write) -> write.accept(out)));
     }
 
-    /** Returns the networks of this node's engine, none while it has none. */
+    /** Returns the local engine's networks; empty if this node has no engine. */
     private List<NetworkRecord> local() {
         Engine engine = engineProvider.engineOrNull();
         return engine == null ? List.of() : engine.networks().all();
@@ -144,8 +144,8 @@ public final class NetworkEndpoints {
     }
 
     /**
-     * Whether this node still has a network that the swarm removed, as containers that end are in it: its name is free
-     * for the next one, such as that of a stack which is deployed again at once.
+     * Returns whether a network was removed from the swarm but still exists locally for stopping containers. Its name
+     * is free for reuse, for example by a stack that is redeployed immediately.
      */
     private boolean isRemovedFromSwarm(NetworkRecord network, ClusterState state) {
         return clusterProvider.clusterOrNull() != null
@@ -317,7 +317,10 @@ public final class NetworkEndpoints {
         return Reply.empty(200);
     }
 
-    /** Returns what the engine finds a network by; one of the swarm it may not know before a container is in it. */
+    /**
+     * Returns the network's ID or name for the engine, which may not know a swarm network until a container attaches to
+     * it.
+     */
     private String reference(Call call) {
         String reference = call.path("id");
         if (clusterProvider.clusterOrNull() == null) {

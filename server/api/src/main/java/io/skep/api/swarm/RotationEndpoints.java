@@ -46,7 +46,7 @@ public final class RotationEndpoints {
                 : request.setConfigId(version.id());
     }
 
-    /** Accepts no ID prefix, which a mistyped name could be. */
+    /** Does not accept ID prefixes, because a mistyped name could match one. */
     private static DataVersion current(ClusterState state, DataKind kind, String name) {
         DataVersion named = ObjectLookup.isExact(state, kind.table(), name)
                 ? DataVersion.ofObject(ObjectLookup.find(state, kind.table(), name))
@@ -76,7 +76,7 @@ public final class RotationEndpoints {
         if (body.has("Timeout")) {
             request.setTimeout(body.duration("Timeout"));
         }
-        // Tells a stack's unchanged file from one that has the rotated content by now.
+        // Distinguishes a stack's unchanged file from one that now has the rotated content.
         boolean kept = request.getFromStack()
                 && request.getDryRun()
                 && current.isRotated()

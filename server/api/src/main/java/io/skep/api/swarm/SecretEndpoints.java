@@ -163,7 +163,7 @@ public final class SecretEndpoints {
     }
 
     /**
-     * Makes the data of an update current if its label allows that, and returns that version. {@code docker stack
+     * Rotates to an update's data if the label allows it, and returns the resulting version. {@code docker stack
      * deploy} then updates the services itself.
      */
     private @Nullable DataVersion rotateIfLabelled(DataVersion named, SecretSpec spec) {

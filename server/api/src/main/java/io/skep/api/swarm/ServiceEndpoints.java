@@ -74,7 +74,9 @@ public final class ServiceEndpoints {
                         out, withScheduleStatus(service), withProgress ? taskCounts(state, service) : null)));
     }
 
-    /** The docker CLI waits for the tasks of a job unless its update is complete, and a scheduled job gets none yet. */
+    /**
+     * Marks a scheduled job's update as complete. Otherwise the docker CLI would wait for tasks that do not exist yet.
+     */
     private static Service withScheduleStatus(Service service) {
         if (!service.hasSchedule()) {
             return service;
@@ -102,8 +104,8 @@ public final class ServiceEndpoints {
     }
 
     /**
-     * Counts the tasks of a service. Those of former iterations of a job do not count, and none runs on a node that is
-     * down, whatever it said last.
+     * Counts a service's tasks, without those of earlier job iterations. Tasks on a down node never count as running,
+     * whatever their last status.
      */
     static ServiceJson.TaskCounts taskCounts(ClusterState state, Service service) {
         ServiceSpec spec = service.getSpec();

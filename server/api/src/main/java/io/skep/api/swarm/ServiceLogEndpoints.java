@@ -100,7 +100,7 @@ public final class ServiceLogEndpoints {
         return options.build();
     }
 
-    /** Returns the number of last lines as nodes are told it: 0 for all, else -(lines + 1). */
+    /** Encodes the tail option for nodes: 0 for all lines, otherwise -(lines + 1). */
     private static long tail(String text) {
         if (text.isEmpty() || text.equals("all")) {
             return 0;
@@ -228,7 +228,7 @@ public final class ServiceLogEndpoints {
             }
         }
 
-        /** Makes room for, and wakes, whoever waits on either side. */
+        /** Stops the queue, and wakes both a blocked producer and a blocked consumer. */
         void stop() {
             stopped = true;
             queue.clear();

@@ -24,7 +24,7 @@ final class StackRecordCheck {
     static void require(ClusterState state, ConfigSpec record) {
         String name = record.getAnnotations().getName();
         Config previous = state.configs().byName(StackRecords.previousName(name));
-        // Names are looked up in any case, and only this spelling was checked.
+        // The lookup is case-insensitive, but only a config with the exact record name was validated.
         boolean checked = previous != null
                 && StackRecords.isRecord(previous.getSpec().getAnnotations().getName());
         Set<JsonView> recorded = new HashSet<>(previous != null && checked ? specs(previous.getSpec()) : List.of());

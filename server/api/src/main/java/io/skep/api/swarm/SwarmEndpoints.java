@@ -149,7 +149,7 @@ public final class SwarmEndpoints {
         return Reply.json(JsonOut.object(out -> {}));
     }
 
-    /** Adds the new root that a rotation needs when the user gives none, and refuses one that cannot sign. */
+    /** Generates a root CA for a rotation if the user supplied none, and rejects a supplied one that cannot sign. */
     private static ClusterSpec withRoot(ClusterSpec spec, Cluster cluster) {
         CAConfig wanted = spec.getCaConfig();
         if (!wanted.getSigningCaKey().isEmpty() && !wanted.getSigningCaCert().isEmpty()) {

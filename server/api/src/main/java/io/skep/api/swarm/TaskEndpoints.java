@@ -70,7 +70,7 @@ public final class TaskEndpoints {
         return Reply.json(JsonOut.array(tasks, (out, task) -> TaskJson.write(out, task, call.version())));
     }
 
-    /** Returns the tasks that can match, by way of an index where one fits. */
+    /** Returns the tasks that may match, from an index if possible. */
     private static Stream<Task> candidates(ClusterState state, Set<String> services, Set<String> nodes) {
         if (!services.isEmpty()) {
             return services.stream().map(state::tasksOfService).flatMap(Collection::stream);

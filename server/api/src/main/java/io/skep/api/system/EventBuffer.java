@@ -43,7 +43,7 @@ public final class EventBuffer implements AutoCloseable {
     private @Nullable AutoCloseable watch;
     private volatile long followersOfTasks;
 
-    /** Follows the given cluster from now on, or none. */
+    /** Switches to watching the given cluster; null stops watching. */
     public void follow(@Nullable ClusterAccess cluster) {
         AutoCloseable former;
         synchronized (lock) {
@@ -85,7 +85,7 @@ public final class EventBuffer implements AutoCloseable {
         publish(messages);
     }
 
-    /** Tells what happened to a part of the engine. */
+    /** Publishes an event of the local engine. */
     public void add(EngineEvent event) {
         publish(List.of(EventMessage.of(event)));
     }
@@ -108,9 +108,9 @@ public final class EventBuffer implements AutoCloseable {
     }
 
     /**
-     * Returns a listener to what comes, which knows what was.
+     * Subscribes to new events. The listener also gets a snapshot of the history.
      *
-     * @param followsTasks whether it hears of tasks too, which change more than all else, and are not told later
+     * @param followsTasks whether to receive task events, which are the most frequent and are not kept in the history
      */
     Listener listen(boolean followsTasks) {
         synchronized (lock) {
@@ -157,7 +157,7 @@ public final class EventBuffer implements AutoCloseable {
             this.followsTasks = followsTasks;
         }
 
-        /** Returns the messages that were told before this listener was there. */
+        /** Returns the events published before this subscription. */
         List<EventMessage> history() {
             return past;
         }
@@ -169,7 +169,7 @@ public final class EventBuffer implements AutoCloseable {
             }
         }
 
-        /** Lets the reader go on at once, to its end. */
+        /** Drops the queued events and ends the subscription immediately. */
         void end() {
             queue.clear();
             if (!queue.offer(END)) {

@@ -36,7 +36,7 @@ public final class EventEndpoints {
     private final EventBuffer events;
     private final Predicate<EventMessage> visible;
 
-    /** @param visible whether the caller may hear of something */
+    /** @param visible whether the caller may see an event */
     public EventEndpoints(ClusterProvider gate, EventBuffer events, Predicate<EventMessage> visible) {
         this.clusterProvider = gate;
         this.events = events;
@@ -73,7 +73,7 @@ public final class EventEndpoints {
                         }
                     }
                 }
-                // What comes is told whatever its time: events of the cluster have that of the leader's clock.
+                // Live events are not filtered by time, because cluster events carry the leader's clock.
                 while (end.isAfter(Instant.now())) {
                     EventMessage event = listener.next(waitMillis(end));
                     if (event == null) {
@@ -87,7 +87,7 @@ public final class EventEndpoints {
         });
     }
 
-    /** Whether a time is the one by which clients ask for all that is there, and no more. */
+    /** Returns whether {@code until} is zero, with which clients request all past events and no new ones. */
     private static boolean isZero(Timestamp until) {
         return until.equals(Timestamp.getDefaultInstance());
     }

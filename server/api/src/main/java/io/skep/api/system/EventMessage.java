@@ -41,7 +41,7 @@ public record EventMessage(
         Timestamp time,
         String scope,
         Map<String, String> labels) {
-    /** The type of what Docker does not tell: changes of tasks. Only who names it gets it. */
+    /** The type of task events, which Docker does not have. They are sent only to clients that request this type. */
     public static final String TASK = "task";
 
     private static final String SWARM = "swarm";
@@ -49,16 +49,16 @@ public record EventMessage(
     private static final List<String> NAMED =
             List.of("config", "container", "daemon", "network", "node", "plugin", "secret", "service", "volume");
 
-    /** Actions that go on after a colon. */
+    /** Actions that are followed by a colon and details. */
     private static final Set<String> WITH_DETAILS = Set.of("exec_create", "exec_start", "health_status");
 
-    /** Returns the message about something that happened to a part of the engine. */
+    /** Converts an event of the local engine. */
     static EventMessage of(EngineEvent event) {
         return new EventMessage(
                 event.type(), event.action(), event.id(), event.attributes(), Times.of(event.time()), LOCAL, Map.of());
     }
 
-    /** Returns the message about a change, or null when changes of that kind are not told. */
+    /** Converts a store event. Returns null for kinds of change that are not published. */
     static @Nullable EventMessage of(Event<?> event, Timestamp now) {
         Map<String, String> attributes = new TreeMap<>();
         Map<String, String> labels = Map.of();
@@ -159,8 +159,8 @@ public record EventMessage(
     }
 
     /**
-     * Returns whether the message passes the filters of a request. Names and ids count for objects of any type, so that
-     * those of a service's containers, which begin with its own, are told with it.
+     * Returns whether the message matches a request's filters. Name and ID filters apply to objects of any type, so a
+     * service filter also matches the service's containers, whose names start with its name.
      */
     boolean matches(Filters filters) {
         return filters.matchesExactly("type", type)

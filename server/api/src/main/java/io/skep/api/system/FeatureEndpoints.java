@@ -17,7 +17,7 @@ import java.util.List;
 public final class FeatureEndpoints {
     private final SwarmNode node;
 
-    /** Takes the node itself, because a caller's view of it may lack the managers. */
+    /** @param node the unfiltered node, because a caller's view may hide the managers */
     public FeatureEndpoints(SwarmNode node) {
         this.node = node;
     }

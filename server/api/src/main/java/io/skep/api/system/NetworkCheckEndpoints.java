@@ -110,7 +110,7 @@ public final class NetworkCheckEndpoints {
         return new ApiException(400, "invalid wait \"" + text + "\": expected 0 to " + WAIT_SECONDS_MAX + " seconds");
     }
 
-    /** Returns what managers gave to tasks and nodes; only a manager knows. */
+    /** Returns the addresses allocated to tasks and nodes; empty unless this node is a manager. */
     private List<AllocatedAddress> allocatedAddresses() {
         ClusterAccess cluster = clusterProvider.clusterOrNull();
         if (cluster == null) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /_ping}, {@code /version}, {@code /info} and {@code /system/df}. */
 public final class SystemEndpoints {
-    /** Stands where Docker names its Go, which clients expect to be something. */
+    /** Reported in place of Docker's Go version, which clients expect to be non-empty. */
     private static final String LANGUAGE = "java" + Runtime.version().feature();
 
     private final EngineInfo engine;
@@ -122,7 +122,7 @@ public final class SystemEndpoints {
         boolean ready = described != null && described.ready();
         out.number("Images", ready ? engineProvider.engine().images().queries().count() : 0);
         out.text("Driver", described == null ? "none" : described.snapshotter());
-        // Clients know by it where images and layers are kept.
+        // Clients detect the containerd image store by this field.
         out.tree(
                 "DriverStatus",
                 described == null ? List.of() : List.of(List.of("driver-type", "io.containerd.snapshotter.v1")));
@@ -250,7 +250,7 @@ public final class SystemEndpoints {
         out.texts("Mirrors", settings.mirrors());
     }
 
-    /** @param official whether it is Docker's own; the others that are named have no certificate to show */
+    /** @param official whether this is Docker Hub; all other listed registries are insecure */
     private static void index(JsonOut out, String name, List<String> mirrors, boolean official) {
         out.object(name, index -> {
             index.text("Name", name);
@@ -276,7 +276,7 @@ public final class SystemEndpoints {
         });
     }
 
-    /** Counts the containers by what they do; an engine that is being started is not waited for. */
+    /** Counts the containers by state, without waiting for an engine that is still starting. */
     private void counts(JsonOut out, @Nullable EngineDescription described) {
         int running = 0;
         int paused = 0;
@@ -306,7 +306,7 @@ public final class SystemEndpoints {
         out.text("Error", status.error());
         out.arrayOrNull("RemoteManagers", status.remoteManagers(), SystemEndpoints::peer);
         if (cluster != null) {
-            // What this manager has must do: information is asked for most when the cluster is in trouble.
+            // Use the local state, because docker info is needed most when the cluster is unhealthy.
             ClusterState state = cluster.localState();
             out.numberOrOmit("Nodes", state.nodes().size());
             out.numberOrOmit("Managers", cluster.members().size());

@@ -29,7 +29,7 @@ public final class UnsupportedEndpoints {
     private UnsupportedEndpoints() {}
 
     public static void addTo(Router router) {
-        // There are none, which is no failure: "docker system prune" asks, and so do dashboards.
+        // An empty list rather than an error, because "docker system prune" and dashboards request it.
         router.add("GET", "/plugins", call -> {
             var _ = call.filters("capability", "enabled");
             return Reply.json(JsonOut.array(List.of(), (_, _) -> {}));
@@ -47,7 +47,7 @@ public final class UnsupportedEndpoints {
                                 + " host service, with a socket in /run/docker/plugins or a spec file in /etc/docker/plugins");
             });
         }
-        // "docker inspect" looks here last, and has its own words for what is nowhere.
+        // "docker inspect" tries plugins last, and prints its own message after a 404.
         for (String endpoint : OF_ONE_PLUGIN) {
             add(router, endpoint, call -> {
                 throw new ApiException(404, "plugin \"" + call.path("name") + "\" not found");

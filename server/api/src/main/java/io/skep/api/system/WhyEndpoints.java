@@ -35,10 +35,10 @@ public final class WhyEndpoints {
     private final BiFunction<ClusterState, Hint, Hint> callerHints;
 
     /**
-     * Makes the endpoint.
+     * Creates the endpoint.
      *
-     * @param gate to the whole cluster, as what nobody may see can be the reason
-     * @param sight what of a state the caller may see, and is told of
+     * @param gate provides the unfiltered cluster, because a hidden object can be the cause
+     * @param sight filters a state to the objects that may be shown to the caller
      * @param callerHints adapts a hint to the caller's permissions
      */
     public WhyEndpoints(
@@ -71,13 +71,13 @@ public final class WhyEndpoints {
                 hint -> callerHints.apply(state, hint));
     }
 
-    /** What a caller sees of an object can lack what tells its versions apart. */
+    /** Returns the complete object, because the caller's view may omit the fields in which its versions differ. */
     private static <T extends Message> T unfiltered(ClusterState state, Kind<T> kind, T visible) {
         T whole = state.table(kind).get(kind.id(visible));
         return whole == null ? visible : whole;
     }
 
-    /** Finds what is meant, also by the short name of a task: that of the newest in its slot. */
+    /** Resolves a service, node or task. A short task name refers to the newest task in its slot. */
     private static Object find(ClusterState state, String type, String name) {
         List<Kind<?>> kinds = Stream.<Kind<?>>of(Kind.SERVICE, Kind.NODE, Kind.TASK)
                 .filter(kind -> type.isEmpty() || kind.toString().equals(type))

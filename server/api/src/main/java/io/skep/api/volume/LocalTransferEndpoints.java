@@ -43,7 +43,7 @@ final class LocalTransferEndpoints {
     /** Holds the token of an import that is complete and verified. */
     private static final String TOKEN = "token";
 
-    /** In the target of an export, until it is complete. */
+    /** The staging directory inside an export's target, which exists until the export is complete. */
     private static final String PARTIAL = ".skep-export";
 
     private final EngineProvider engineProvider;

@@ -28,7 +28,7 @@ final class NodePaths {
 
     private NodePaths() {}
 
-    /** Returns the responses that arrive in time. Tasks find out about the other nodes. */
+    /** Returns the responses that arrive in time. Other nodes are checked only when a task is placed on them. */
     static List<VolumeSurvey.Path> survey(ClusterAccess cluster, Collection<Node> nodes, Set<String> paths)
             throws InterruptedException {
         if (paths.isEmpty()) {

@@ -149,7 +149,7 @@ final class NodeVolumes {
         return ForwardedCall.forward(uri, input, call, stream, name);
     }
 
-    /** Deletes a volume and its data from a node. It is no error if the node has none. */
+    /** Deletes a volume and its data from a node. Succeeds if the node does not have it. */
     void remove(Node node, String name) throws IOException, InterruptedException {
         String path = LocalVolumeEndpoints.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
         var _ = NodeRequests.send(cluster, node, "DELETE", path, ByteString.EMPTY);

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * instead of starting a task on an empty volume. A command that pins nothing new costs no request.
  */
 public final class VolumeSurveyor {
-    /** The slots of a service whose volumes are looked for before they have a task. */
+    /** The maximum number of a service's slots whose volumes are surveyed before they have tasks. */
     private static final int SLOTS_MAX = 1000;
 
     private final ClusterProvider clusterProvider;

@@ -90,7 +90,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Calls every endpoint over mutual TLS with each role, for the caller's own, another stack's and missing objects. */
 class AccessOverTlsTest {
-    /** People by their role; both in the middle have it in the stack shop only. */
+    /** Each user's role. The viewer and the operator are limited to the stack shop. */
     private static final Map<String, Role> PEOPLE =
             Map.of("nobody", Role.NONE, "vera", Role.VIEWER, "otto", Role.OPERATOR, "root", Role.ADMIN);
 
@@ -130,7 +130,7 @@ class AccessOverTlsTest {
                 new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), () -> context));
     }
 
-    /** Tests really change it. */
+    /** Creates a new cluster for each test, because tests modify it. */
     @BeforeEach
     void fill() throws Exception {
         Path certificates = directory.resolve("certs");
@@ -151,7 +151,7 @@ class AccessOverTlsTest {
         }
     }
 
-    /** Connections would end when the rules of the next test come. */
+    /** Closes the clients, because the next test's rules would end their connections. */
     @AfterEach
     void end() throws Exception {
         clients.values().forEach(HttpClient::shutdownNow);
@@ -285,7 +285,7 @@ class AccessOverTlsTest {
         return client;
     }
 
-    /** Returns what an operator of the stack shop may ask for. */
+    /** Returns a request body that an operator of the stack shop may send. */
     private static String body(String route) {
         String named = "\"Name\": \"shop_new\", \"Labels\": {\"" + CallerPermissions.STACK_LABEL + "\": \"shop\"}";
         return switch (route) {
@@ -297,7 +297,7 @@ class AccessOverTlsTest {
         };
     }
 
-    /** Returns what an endpoint is asked about, in a stack. */
+    /** Returns the name of a stack's object to use as a route's target. */
     private static String object(String route, String stack) {
         String kind = route.substring(route.indexOf('/') + 1).split("/", 2)[0];
         return stack
@@ -323,7 +323,7 @@ class AccessOverTlsTest {
             for (Map.Entry<String, Role> person : PEOPLE.entrySet()) {
                 boolean may = person.getValue().getNumber()
                         >= RoutePermissions.required(route).role().getNumber();
-                // An administrator would really do it.
+                // An administrator's request would take effect, so it targets a missing object.
                 String name = object(route, may && person.getValue() == Role.ADMIN ? "absent" : "shop");
                 Response answer = request(person.getKey(), route, name);
                 assertThat(answer.isRefused())
@@ -507,7 +507,7 @@ class AccessOverTlsTest {
         assertThat(request("root", all, "").body()).contains("/shop_web.1.", "/bank_web.1.");
     }
 
-    /** Else the answer would tell when others start something, and be empty where the newest is not one's own. */
+    /** Otherwise the response would reveal when others start a container: it is empty if the newest one is hidden. */
     @Test
     void containerListLimitRequiresAdministrator() throws Exception {
         String last = "GET /containers/json?limit=1&";
@@ -532,7 +532,7 @@ class AccessOverTlsTest {
         }
     }
 
-    /** After a start without the other managers there is only the last snapshot, which may be from before the rules. */
+    /** A manager that starts without a quorum has only its last snapshot, which may predate the rules. */
     @Test
     void staleStateIsFilteredByTheLatestRules() throws Exception {
         NODE.accessOverride = CallerPermissions.access(cluster.read());
@@ -545,7 +545,7 @@ class AccessOverTlsTest {
                     .contains("shop")
                     .doesNotContain("bank");
         } finally {
-            // In this order, as open connections would end with a change of the rules.
+            // The order matters, because a rule change would close the open connections.
             cluster.failure = null;
             change(UpdateAccess.newBuilder().setEnabled(true));
             NODE.accessOverride = null;

@@ -24,7 +24,7 @@ class AuthorizedStreamsTest {
 
             @Override
             public void onEnd(Runnable action) {
-                // This client stays.
+                // This client never disconnects.
             }
         };
         AtomicBoolean allowed = new AtomicBoolean(true);

@@ -38,7 +38,7 @@ class ViewerSocketClientsTest {
             .setRole(Role.VIEWER)
             .build();
 
-    /** Each with a word of the answer that the program needs. */
+    /** Each client's requests, with a part of the response that it depends on. */
     private static final String NEEDED = """
             Traefik GET /_ping -> OK
             Traefik GET /version -> "ApiVersion"
@@ -91,7 +91,7 @@ class ViewerSocketClientsTest {
                         RootCertificateAuthority.create(Instant.now()).certificatePem());
                 ApiServer server = new ApiServer(ApiServerTest.engine(directory), node, served.engine)) {
             node.manage(cluster, FakeCluster.MANAGER_ID, "10.0.0.1");
-            // Stock engines, as what is asked of others needs nodes that answer.
+            // Mark the nodes as Docker Engines, because requests for Skep nodes would need real nodes to respond.
             cluster.submit(change ->
                     cluster.localState().nodes().values().forEach(each -> change.put(Kind.NODE, stock(each))));
             Path administrators = directory.resolve("api.sock");

@@ -77,7 +77,7 @@ class ClusterProviderTest {
         FutureTask<Reply> nodes = new FutureTask<>(() -> answer("GET", "/nodes"));
         Thread.ofVirtual().start(nodes);
 
-        // What needs no cluster is answered meanwhile.
+        // Requests that need no cluster are served meanwhile.
         assertThat(answer("GET", "/_ping").status()).isEqualTo(200);
         assertThat(nodes.isDone()).isFalse();
 
@@ -226,7 +226,7 @@ class ClusterProviderTest {
             idle.setSoTimeout(20_000);
             events.getOutputStream()
                     .write("GET /events HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            // The head of the answer comes at once, before there is any event.
+            // The response headers arrive immediately, before any event.
             assertThat(events.getInputStream().read()).isEqualTo('H');
 
             server.close(Duration.ofSeconds(20));

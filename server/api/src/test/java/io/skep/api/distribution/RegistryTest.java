@@ -192,7 +192,7 @@ class RegistryTest {
         assertThat(send("GET", "/v2/A/tags/list", "", new byte[0]).body()).contains("NAME_INVALID");
         assertThat(send("GET", "/v2/a/manifests/none", "", new byte[0]).body()).contains("MANIFEST_UNKNOWN");
 
-        // To know a digest is not enough to get at what another repository has.
+        // Knowing a digest must not give access to another repository's blob.
         String secret = upload("mine", "secret");
         assertThat(send("GET", "/v2/mine/blobs/" + secret, "", new byte[0]).body())
                 .isEqualTo("secret");

@@ -106,7 +106,7 @@ class BuildClientsTest {
             client.toHandle().destroy();
             client.waitFor();
         }
-        // It follows a build to its end.
+        // This command waits until the build has finished.
         docker.ok("buildx", "history", "logs");
 
         assertThat(docker.ok("buildx", "history", "inspect")).contains("Canceled", "API_TOKEN", "xxxxx@localhost");
@@ -164,7 +164,7 @@ class BuildClientsTest {
                 client.toHandle().destroy();
                 client.waitFor();
             }
-            // It follows a build to its end.
+            // This command waits until the build has finished.
             docker.ok("buildx", "history", "logs");
         }
     }
@@ -183,7 +183,7 @@ class BuildClientsTest {
                         "Base image foreign was pulled with platform \"linux/s390x\", expected \"linux/");
     }
 
-    /** Searches all that the engine and its containerd have on the disk, and nothing that is mounted there. */
+    /** Searches the files of the engine and its containerd on disk, without descending into mounts. */
     private List<String> filesWith(String text) throws IOException {
         return new ProcessBuilder(
                         "find", "data", "run", "-xdev", "-type", "f", "-size", "+0", "-exec", "grep", "-l", text, "{}",

@@ -236,7 +236,7 @@ class BuildOutputsTest {
 
     @Test
     void dockerMediaTypesGoToAnInsecureRegistry() throws Exception {
-        // The same registry, by an address that does not count as loopback, which is always insecure.
+        // The same registry under a non-loopback address, because loopback registries are always treated as insecure.
         String repository = "0.0.0.0:" + port + "/plain";
         assertThat(build("--output=type=registry,name=" + repository).exit()).isNotZero();
 

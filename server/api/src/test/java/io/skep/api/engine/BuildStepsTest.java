@@ -72,7 +72,7 @@ class BuildStepsTest {
         served.close();
     }
 
-    /** Builds, and returns what the programs and the builder said. */
+    /** Builds, and returns the output of the builder and the RUN commands. */
     private String build(String dockerfile, String... arguments) throws Exception {
         Files.writeString(context.resolve("Dockerfile"), dockerfile);
         List<String> command = new ArrayList<>(List.of("build"));
@@ -99,7 +99,7 @@ class BuildStepsTest {
                     .orElseThrow()
                     .tree();
             served.engine.pruneBuildCache(_ -> true);
-            // To remove an image collects all that nothing keeps.
+            // Removing an image triggers garbage collection.
             docker.ok(
                     "rmi",
                     docker.ok("import", served.directory.resolve("root.tar").toString())
@@ -321,7 +321,7 @@ class BuildStepsTest {
         assertThat(served.directory.resolve("run/builds")).isEmptyDirectory();
     }
 
-    /** Builds for a client that gives one secret; returns what the programs said. */
+    /** Builds with one secret, and returns the output of the RUN commands. */
     private String buildWithSecret(String dockerfile) throws Exception {
         StringBuilder said = new StringBuilder();
         EngineImageResolver images = new EngineImageResolver(served.engine.images(), false, name -> "", told -> {});

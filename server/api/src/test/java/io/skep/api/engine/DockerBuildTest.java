@@ -48,7 +48,7 @@ class DockerBuildTest {
         Files.writeString(context.resolve("folder/b"), "b\n");
     }
 
-    /** Returns the command line with the plugin that speaks to BuildKit. */
+    /** Returns a docker CLI with the buildx plugin. */
     private DockerCli buildx() throws IOException {
         Path config = served.directory.resolve("config");
         Path plugins = config.resolve("cli-plugins");
@@ -184,7 +184,7 @@ class DockerBuildTest {
             assertThat(out.resolve("new-" + word + ".txt")).exists();
         }
 
-        // That the old one is there shows that it was not sent again: its size and time say that it is the same.
+        // The old content shows that the file was not sent again, because its size and modification time are unchanged.
         assertThat(seen).containsExactly("oneone", "onetwo");
         assertThat(served.directory.resolve("changed-two/new-one.txt")).doesNotExist();
     }

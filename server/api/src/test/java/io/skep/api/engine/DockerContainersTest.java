@@ -71,7 +71,7 @@ class DockerContainersTest {
         return DockerCli.on(program, socket());
     }
 
-    /** Runs a command that reads from its input, and returns what it does. */
+    /** Runs a command with the given stdin, and returns its result. */
     private DockerCli.Result fed(byte[] input, String... command) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_"));
@@ -281,7 +281,7 @@ class DockerContainersTest {
         }
     }
 
-    /** What browsers use, and with them dashboards. */
+    /** Browser-based dashboards attach this way. */
     @Test
     void aWebSocketIsAttached() throws Exception {
         DockerCli docker = docker(DockerCli.programs().findFirst().orElseThrow());
@@ -331,7 +331,7 @@ class DockerContainersTest {
         }
         assertThat(docker.ok("system", "prune", "-f"))
                 .contains("Deleted Containers", "un/used ü", "Total reclaimed space");
-        // The client would send "0s" as the second that has begun, which is before the events.
+        // The CLI would truncate "0s" to the start of the current second, which precedes the events.
         Instant now = Instant.now();
         String until = "%d.%09d".formatted(now.getEpochSecond(), now.getNano());
         assertThat(docker.ok("events", "--since", "1h", "--until", until, "--filter", "event=prune"))
@@ -343,7 +343,7 @@ class DockerContainersTest {
         assertThat(docker.ok("plugin", "ls", "-q")).isEmpty();
     }
 
-    /** What Docker fills in where the user says nothing, and scripts read. */
+    /** Scripts read the defaults that Docker fills in for unset options. */
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
     void inspectShowsEffectiveSettings(String program) throws Exception {
@@ -381,7 +381,7 @@ class DockerContainersTest {
         }
     }
 
-    /** A client that hears of something not found looks for the image at a registry. */
+    /** Any 404 response would make the CLI try to pull the image. */
     @ParameterizedTest
     @MethodSource("io.skep.api.DockerCli#programs")
     void reportsMissingImageWithoutPulling(String program) throws Exception {
@@ -470,7 +470,7 @@ class DockerContainersTest {
         }
     }
 
-    /** Runs a command in a terminal, types a line, and types more once the answer to it is there. */
+    /** Runs a command in a terminal, types a line, waits for the expected output, and types more. */
     private DockerCli.Result inTerminal(String command, String line, String answer, String more) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("script", "-qec", command, "/dev/null");
         builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_"));
@@ -500,7 +500,7 @@ class DockerContainersTest {
         terminal.flush();
     }
 
-    /** Nobody can come back to the terminal of docker exec: a shell in it would stay as long as its container. */
+    /** An exec terminal cannot be reattached, so its shell would otherwise run as long as the container. */
     @Test
     void hangsUpShellWhenClientDisconnects() throws Exception {
         SocketApi api = new SocketApi(socket());

@@ -67,7 +67,7 @@ class FullDiskTest {
 
     @Test
     void buildsAndContainersReleaseDiskSpace() throws Exception {
-        // Short, for the paths of sockets.
+        // A short name, because unix socket paths have a length limit.
         Path directory = Files.createTempDirectory(Path.of("/var/tmp"), "");
         Path disk = Files.createDirectory(directory.resolve("d"));
         Path context = Files.createDirectory(directory.resolve("context"));

@@ -41,7 +41,7 @@ final class ImageEndpointsTest {
         startRegistry();
         Files.createDirectories(directory.resolve("files/bin"));
         Files.copy(Path.of("/bin/busybox"), directory.resolve("files/bin/echo"));
-        // More than a request may have that is not streamed.
+        // Larger than the body limit of buffered requests.
         Files.write(directory.resolve("files/large"), new byte[12 << 20]);
         run(
                 "tar",
@@ -178,7 +178,7 @@ final class ImageEndpointsTest {
             assertThat(closed.asked)
                     .containsSubsequence(
                             "password ", "token repository:hive/secret:pull,push", "token repository:hive/secret:pull");
-            // What the registry has in another repository is taken from there, or sent when that may not be read.
+            // Blobs in another repository are mounted from there, or uploaded if that repository is not readable.
             String copy = closed.address + "/hive/copy:1";
             docker.ok("tag", name, copy);
             assertThat(docker.ok("push", copy)).contains("Mounted from hive/secret");
@@ -198,7 +198,7 @@ final class ImageEndpointsTest {
         }
     }
 
-    /** docker-java writes null for what it has not. */
+    /** docker-java sends null for unset fields. */
     private void buildWithNullsInTheCredentials(Path home, String registry, String base) throws Exception {
         Files.writeString(home.resolve("Dockerfile"), "FROM " + base);
         run("tar", "-C", home.toString(), "-cf", home + "/context.tar", "Dockerfile");

@@ -148,7 +148,7 @@ class FileTreeReplicationTest {
         var _ = first.cluster().execute(late.keep());
         await(() -> first.has(late) && second.has(late) && third.has(late));
 
-        // A manager that cannot store anything is no second copy.
+        // A manager that cannot store files does not count as a replica.
         for (Host broken : List.of(second, third)) {
             Files.move(broken.files(), broken.files().resolveSibling("aside"));
             Files.createFile(broken.files());

@@ -49,7 +49,7 @@ class JsonRoundTripTest {
 
         assertThat(second).isEqualTo(first);
         assertThat(read(second, ApiVersion.NEWEST)).isEqualTo(read);
-        // What the API can express is not lost: the container and the placement are the parts with most fields.
+        // The round trip loses nothing. The container and the placement have the most fields.
         assertThat(read.getTask().getContainer().getMountsCount())
                 .isEqualTo(made.getTask().getContainer().getMountsCount());
         assertThat(read.getTask().getPlacement().getConstraintsList())
@@ -196,7 +196,7 @@ class JsonRoundTripTest {
         return new String(JsonOut.object(fields), StandardCharsets.UTF_8);
     }
 
-    /** Returns the JSON of a spec, which stands within that of a service. */
+    /** Returns a spec's JSON, extracted from the JSON of a service. */
     private static String text(ServiceSpec spec) {
         String whole = object(
                 out -> ServiceJson.write(out, Service.newBuilder().setSpec(spec).build(), null));

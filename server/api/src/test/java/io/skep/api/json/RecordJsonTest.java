@@ -129,7 +129,7 @@ class RecordJsonTest {
                         ApiVersion.NEWEST))
                 .hasMessage(
                         "field ClusterVolumeSpec is not supported by this engine: Skep does not support cluster (CSI) volumes");
-        // Clients in Go send what nobody set with its zero value.
+        // Go clients send zero values for unset fields.
         assertThat(read(
                                 "{\"Name\":\"a\",\"ClusterVolumeSpec\":{\"Group\":\"\"}}",
                                 CreateVolume.getDefaultInstance(),

@@ -61,7 +61,7 @@ class ClusterBuildNodesTest {
             self.cluster = cluster;
 
             assertThat(having("linux/arm64")).containsExactly("pi4");
-            // A board with 64 bits may do, after one that is of this kind.
+            // A 64-bit node qualifies too, but ranks below an exact match.
             assertThat(having("linux/arm/v7")).containsExactly("pi2", "pi4");
             assertThat(having("linux/arm/v6")).containsExactly("pi1", "pi2", "pi4");
             assertThat(having("linux/arm64", "linux/arm/v7")).containsExactly("pi4");

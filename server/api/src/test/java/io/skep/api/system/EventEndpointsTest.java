@@ -68,7 +68,7 @@ class EventEndpointsTest {
             }
         });
         Runnable end = client.end.get();
-        // The clock of the leader, which says when something happened to the cluster, may be behind.
+        // Cluster events carry the leader's clock, which may be behind.
         tell("behind", Instant.EPOCH.plusSeconds(1));
         assertThat(client.lines.poll(20, TimeUnit.SECONDS)).contains("behind");
         end.run();

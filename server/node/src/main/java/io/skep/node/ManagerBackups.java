@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,13 +61,29 @@ final class ManagerBackups {
         return local.list();
     }
 
-    /** Returns the time between calls of {@link #writeIfDue}; zero if local backups are disabled. */
-    Duration checkPeriod() {
-        return settings.backupInterval().compareTo(CHECK_PERIOD) < 0 ? settings.backupInterval() : CHECK_PERIOD;
+    /**
+     * Starts the thread that writes the local backups, unless they are disabled.
+     *
+     * @param readyManager returns null while this node has no manager that is part of the cluster
+     */
+    void schedule(NodeThreads threads, Supplier<@Nullable Manager> readyManager) {
+        Duration period =
+                settings.backupInterval().compareTo(CHECK_PERIOD) < 0 ? settings.backupInterval() : CHECK_PERIOD;
+        if (!period.isPositive()) {
+            return;
+        }
+        threads.start("node-backups", () -> {
+            while (!threads.awaitStop(period)) {
+                Manager manager = readyManager.get();
+                if (manager != null) {
+                    writeIfDue(manager);
+                }
+            }
+        });
     }
 
     /** Writes a local backup if one is due. The manager must have caught up with its log. */
-    synchronized void writeIfDue(Manager manager) {
+    private synchronized void writeIfDue(Manager manager) {
         ClusterState state = manager.localState();
         Instant now = settings.clock().instant();
         try {

@@ -159,7 +159,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, setup, true);
         phase = new Phase.Active(node);
         // Calls that come now wait for the other managers instead of hearing that this is none.
-        node.resumeManager();
+        node.role().resumeManager();
         node.run();
     }
 
@@ -199,12 +199,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 RunningNode node = inside.node();
                 LocalState state = !node.error().isEmpty()
                         ? LocalState.ERROR
-                        : node.registered().isDone() || node.managerReady() ? LocalState.ACTIVE : LocalState.PENDING;
+                        : node.registered().isDone() || node.role().managerReady()
+                                ? LocalState.ACTIVE
+                                : LocalState.PENDING;
                 yield new Status(
                         state,
                         node.nodeId(),
                         node.advertisedHost(),
-                        node.managerReady(),
+                        node.role().managerReady(),
                         node.error(),
                         node.remoteManagers());
             }
@@ -217,9 +219,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
      */
     @Override
     public Access access() {
-        Manager manager = phase instanceof Phase.Active inside && inside.node().managerReady()
-                ? inside.node().manager()
-                : null;
+        Manager manager =
+                phase instanceof Phase.Active inside && inside.node().role().managerReady()
+                        ? inside.node().role().manager()
+                        : null;
         Cluster cluster = manager == null ? null : manager.localState().cluster();
         if (cluster != null) {
             rules.update(cluster.getAccess());
@@ -257,7 +260,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     @Override
     public @Nullable ClusterAccess cluster() {
-        return phase instanceof Phase.Active inside ? inside.node().manager() : null;
+        return phase instanceof Phase.Active inside ? inside.node().role().manager() : null;
     }
 
     @Override
@@ -266,7 +269,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         if (phase instanceof Phase.Joining joining) {
             joining.attempt().awaitEnd(end - System.nanoTime());
         }
-        return phase instanceof Phase.Active inside ? inside.node().awaitManager(end - System.nanoTime()) : null;
+        return phase instanceof Phase.Active inside ? inside.node().role().awaitManager(end - System.nanoTime()) : null;
     }
 
     @Override
@@ -296,7 +299,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             return new FirstManager(
                     first.credentials(),
                     first.unlockKey(),
-                    node -> node.startManager(new Start.Bootstrap(first.cluster())));
+                    node -> node.role().startManager(new Start.Bootstrap(first.cluster())));
         });
     }
 
@@ -319,7 +322,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 Instant now = settings.clock().instant();
                 ClusterTakeover first = ClusterTakeover.create(request.state().apply(now), now, random);
                 return new FirstManager(
-                        first.credentials(), first.unlockKey(), node -> node.startManagerWith(first.state()));
+                        first.credentials(),
+                        first.unlockKey(),
+                        node -> node.role().startManagerWith(first.state()));
             });
         } finally {
             commands.unlock();
@@ -329,7 +334,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     @Override
     public StateBackup backUp() throws IOException {
         if (phase instanceof Phase.Active(RunningNode node)) {
-            Manager manager = node.manager();
+            Manager manager = node.role().manager();
             if (manager != null) {
                 return node.backups().take(manager);
             }
@@ -381,7 +386,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     setup,
                     false);
             first.starter().start(node);
-            if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
+            if (!node.role().awaitManagerReady(COMMAND_TIMEOUT)) {
                 throw new SwarmException(
                         Kind.INTERNAL, "the first manager did not become ready within 20 s; see the daemon log");
             }
@@ -467,8 +472,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, next, false);
             phase = new Phase.Active(node);
             try {
-                node.startManager(new Start.ForceNewCluster());
-                if (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
+                node.role().startManager(new Start.ForceNewCluster());
+                if (!node.role().awaitManagerReady(COMMAND_TIMEOUT)) {
                     throw new SwarmException(
                             Kind.INTERNAL, "the manager did not become ready within 20 s; see the daemon log");
                 }
@@ -603,8 +608,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
         boolean done = false;
         try {
-            node.startManager(new Start.Join(List.of(SwarmAddresses.withPort(remote))));
-            while (!node.awaitManagerReady(COMMAND_TIMEOUT)) {
+            node.role().startManager(new Start.Join(List.of(SwarmAddresses.withPort(remote))));
+            while (!node.role().awaitManagerReady(COMMAND_TIMEOUT)) {
                 LOG.info("swarm: still waiting to join the Raft cluster node.id={}", node.nodeId());
             }
             node.run();
@@ -705,8 +710,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private static void leaveAsManager(RunningNode node, boolean force) {
         if (!force) {
-            Manager manager = node.manager();
-            if (manager == null || !node.managerReady()) {
+            Manager manager = node.role().manager();
+            if (manager == null || !node.role().managerReady()) {
                 throw SwarmErrors.leavingLostManager();
             }
             List<Member> members = manager.members();

@@ -22,7 +22,7 @@ final class TaskFileTrees implements FileTreeSource {
     @Override
     public InputStream index(String stack, String tree) throws IOException {
         RunningNode node = node();
-        return node.managerReady()
+        return node.role().managerReady()
                 ? replica.openIndexFor(node.nodeId(), new StackFileTree(stack, tree))
                 : node.remoteFileTrees().index(stack, tree);
     }
@@ -30,7 +30,7 @@ final class TaskFileTrees implements FileTreeSource {
     @Override
     public InputStream part(String stack, String tree, FileTree.Part part) throws IOException {
         RunningNode node = node();
-        return node.managerReady()
+        return node.role().managerReady()
                 ? replica.openPartFor(node.nodeId(), new StackFileTree(stack, tree), part.digest())
                 : node.remoteFileTrees().part(stack, tree, part);
     }

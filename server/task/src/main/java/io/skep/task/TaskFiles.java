@@ -54,8 +54,8 @@ final class TaskFiles {
     private Map<String, Config> configs = Map.of();
 
     /** @param folder for them alone */
-    TaskFiles(Path folder) {
-        this.directory = folder;
+    TaskFiles(Path directory) {
+        this.directory = directory;
     }
 
     /** Takes note of what there is from now on. */

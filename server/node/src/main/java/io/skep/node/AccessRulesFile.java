@@ -47,9 +47,9 @@ final class AccessRulesFile {
         return newest;
     }
 
-    /** Takes over what the cluster says now. */
+    /** Stores the cluster's current rules. */
     void update(Access access) {
-        // This is asked for each request; mostly it is the same object, which is found out at once.
+        // Called for each API request. It is usually the same instance, so the comparison is cheap.
         if (access.equals(newest)) {
             return;
         }

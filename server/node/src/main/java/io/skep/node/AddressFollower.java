@@ -33,11 +33,13 @@ final class AddressFollower {
     /** Other addresses that the host had at start: none of them is a new lease. */
     private final Set<InetAddress> unrelated = new HashSet<>();
 
-    /** Kept while they are on another host, because they may return before a lease does. */
+    /**
+     * Known floating addresses. They are remembered while on another host, because they may return before a lease does.
+     */
     private final Set<InetAddress> floating = new HashSet<>();
 
     /**
-     * Makes a follower.
+     * Creates a follower.
      *
      * @param configured {@code swarm-advertise-addr}, or empty
      * @param configuredDefault {@code swarm-default-advertise-addr}, or empty
@@ -98,7 +100,7 @@ final class AddressFollower {
         return host.without(hidden);
     }
 
-    /** Finds the addresses to continue with after those of the host have changed. */
+    /** Chooses the node's addresses after the host's addresses have changed. */
     NodeLocation afterChange(NodeLocation before, SwarmAddresses host) {
         // An address that went away may come back as a lease.
         unrelated.removeIf(address -> host.interfaceOf(address).isEmpty());

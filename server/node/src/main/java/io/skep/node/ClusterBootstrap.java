@@ -130,7 +130,7 @@ record ClusterBootstrap(
         return found;
     }
 
-    /** Without the keys and tokens. */
+    /** Omits the keys and tokens. */
     @Override
     public String toString() {
         return "FirstManager[" + credentials + "]";

@@ -56,7 +56,7 @@ record ClusterTakeover(
                 transaction.commit());
     }
 
-    /** Without the keys and secrets. */
+    /** Omits the keys and secrets. */
     @Override
     public String toString() {
         return "ClusterTakeover[" + credentials + "]";

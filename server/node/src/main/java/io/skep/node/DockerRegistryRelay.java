@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class DockerRegistryRelay implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DockerRegistryRelay.class);
 
-    /** No session tells this daemon of a change. */
+    /** The settings are polled, because this daemon has no agent session that would deliver changes. */
     private static final Duration REFRESH_PERIOD = Duration.ofSeconds(5);
 
     private final Path dataRoot;
@@ -39,7 +39,7 @@ final class DockerRegistryRelay implements AutoCloseable {
             Thread.ofVirtual().name("registry-relay").factory());
     private boolean complained;
 
-    /** @param dataRoot of the Docker Engine */
+    /** @param dataRoot the data-root of the Docker Engine */
     DockerRegistryRelay(Path dataRoot, NodeSettings settings) {
         this.dataRoot = dataRoot;
         this.directory = new SwarmDirectory(dataRoot);

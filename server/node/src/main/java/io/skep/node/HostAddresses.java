@@ -10,7 +10,9 @@ import java.util.regex.Pattern;
 final class HostAddresses {
     private static final int ADDRESSES_MAX = 128;
 
-    /** These come and go with networks, and each change of the description is a Raft write. */
+    /**
+     * Container interfaces are skipped: they change with networks, and each change of the description is a Raft write.
+     */
     private static final Pattern CONTAINER_LINK = Pattern.compile("skep-.*|docker_gwbridge|br-[0-9a-f]{12}|veth.*");
 
     private HostAddresses() {}

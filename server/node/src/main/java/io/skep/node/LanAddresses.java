@@ -50,7 +50,7 @@ final class LanAddresses {
         }
     }
 
-    /** Returns the IPv6 addresses that are soon others, or not in use. */
+    /** Returns the IPv6 addresses that are temporary, duplicate, deprecated or tentative. */
     private static List<String> unstableAddresses() throws IOException {
         List<String> passing = new ArrayList<>();
         for (String line : Files.exists(IPV6) ? Files.readAllLines(IPV6) : List.<String>of()) {

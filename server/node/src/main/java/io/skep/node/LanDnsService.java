@@ -58,20 +58,20 @@ public final class LanDnsService implements AutoCloseable {
         return List.copyOf(all);
     }
 
-    /** This node takes part in a swarm, which knows it by an address. */
+    /** Starts serving, now that this node is in a swarm with the given advertise address. */
     synchronized void start(InetAddress address) {
         advertised = address;
         refreshAddresses();
     }
 
-    /** This node takes part in no swarm. */
+    /** Stops serving and discards the cluster's records. */
     synchronized void stop() {
         advertised = null;
         told = ClusterNames.getDefaultInstance();
         refreshAddresses();
     }
 
-    /** Managers say what there is. */
+    /** Publishes the records that a manager has sent. */
     synchronized void update(ClusterNames names) {
         if (!names.equals(told)) {
             told = names;
@@ -79,7 +79,7 @@ public final class LanDnsService implements AutoCloseable {
         }
     }
 
-    /** Looks which addresses this node has now. */
+    /** Reads this node's LAN addresses again, and listens on them. */
     public synchronized void refreshAddresses() {
         InetAddress address = advertised;
         List<InetAddress> now = address == null ? List.of() : LanAddresses.find(lanInterface, address);

@@ -93,7 +93,7 @@ final class ManagerDiscovery {
                 addresses.addAll(
                         announcements.receive(location.current().listen().host()));
             } else {
-                // What this node remembers may be newer than its log, or older: only who answers is believed.
+                // The cached addresses may be newer or older than the Raft log, so one is used only if it responds.
                 known.all().forEach(peer -> addresses.add(peer.getAddr()));
             }
             finder.search(addresses, managerNames, this::found);
@@ -136,7 +136,7 @@ final class ManagerDiscovery {
     void saveManagerNames(List<String> reported) {
         synchronized (stateLock) {
             List<String> names = reported.stream().filter(ManagerFinder::isName).toList();
-            // Older managers tell none.
+            // Older managers send no host names.
             if (names.isEmpty() || names.equals(managerNames)) {
                 return;
             }

@@ -39,10 +39,10 @@ final class ManagerFinder {
     }
 
     /**
-     * Tries all places at once, and returns when each has answered or timed out.
+     * Probes all candidates in parallel, and returns when each has responded or timed out.
      *
-     * @param addresses host:port, reported as they are
-     * @param names HOSTNAME:PORT, reported by the IP address that answers; also tried under {@code .local} (mDNS)
+     * @param addresses host:port, reported unchanged
+     * @param names HOSTNAME:PORT, reported by the IP address that responds; also tried under {@code .local} (mDNS)
      * @param found called on any thread
      */
     void search(Collection<String> addresses, Collection<String> names, Consumer<Peer> found)

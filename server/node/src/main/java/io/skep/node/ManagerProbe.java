@@ -35,8 +35,8 @@ final class ManagerProbe {
     /**
      * Connects to an address and reads the peer's certificate.
      *
-     * @return the node id of the manager
-     * @throws IOException when nobody answers there, or one who is no manager of the cluster
+     * @return the manager's node ID
+     * @throws IOException if the connection fails, or the peer is not a manager of this cluster
      */
     String nodeId(InetSocketAddress address) throws IOException {
         try (Socket plain = new Socket()) {

@@ -157,7 +157,7 @@ final class NodeHealth {
         return skew.toMinutes() >= 100 ? "about " + skew.plusMinutes(30).toHours() + " hours" : "more than a minute";
     }
 
-    /** The node has stopped or left its swarm. */
+    /** Clears the conditions, because the node has stopped or left its swarm. */
     synchronized void close() {
         closed = true;
         conditions.clear(NodeCondition.Type.CLOCK_SKEW, MANAGERS);

@@ -89,7 +89,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         private final CompletableFuture<Void> done = new CompletableFuture<>();
         private volatile @Nullable Thread thread;
 
-        /** Nobody waits for the outcome any more, so the status has to tell it. */
+        /** Whether the caller has stopped waiting, so that a failure must be reported in the node's status. */
         private volatile boolean abandoned;
 
         void awaitEnd(long nanos) throws InterruptedException {
@@ -158,7 +158,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         RunningNode node =
                 new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, setup, true);
         phase = new Phase.Active(node);
-        // Calls that come now wait for the other managers instead of hearing that this is none.
+        // From here on, API requests wait for a quorum instead of failing because this node is not a manager.
         node.role().resumeManager();
         node.run();
     }
@@ -214,8 +214,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     /**
-     * While its manager does not run, or it is none, a node goes by the rules that it heard last. A manager that has
-     * not found the others yet has the state of its last snapshot, which may be older than the rules.
+     * Returns the cluster's rules if the manager is ready, and otherwise the rules last received. A manager that has
+     * not reached the others yet has the state of its last snapshot, which may be older than those rules.
      */
     @Override
     public Access access() {
@@ -691,7 +691,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    /** What runs for a swarm ends with the membership. */
+    /** Removes the task containers when the node leaves its swarm. */
     private void removeTasks() {
         TaskExecutor executor = settings.executor();
         if (executor == null) {
@@ -755,7 +755,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
     }
 
-    /** Stops in good order; the node is the same when the daemon starts again. */
+    /** Stops the node gracefully. It keeps its membership for the next start of the daemon. */
     @Override
     public void close() {
         if (dockerRelay != null) {

@@ -24,12 +24,12 @@ final class RaftKeys implements KeyRing {
 
     private final LiveCredentials credentials;
 
-    /** Takes the keys from credentials that hold at least the current one. */
+    /** Creates a key ring from credentials, which must contain the current key. */
     RaftKeys(LiveCredentials credentials) {
         this.credentials = credentials;
     }
 
-    /** Returns the credentials with a new current key; the one before is kept for the log that it encrypts. */
+    /** Returns the credentials with a new current key. The previous key is kept to decrypt the existing log. */
     static NodeCredentials withNewKey(NodeCredentials credentials, RandomGenerator random) {
         byte[] secret = new byte[KEY_BYTES];
         random.nextBytes(secret);
@@ -69,7 +69,7 @@ final class RaftKeys implements KeyRing {
         return null;
     }
 
-    /** The id follows from the key, so a key never gets that of another. */
+    /** Derives the ID from the key, so that different keys never share an ID. */
     private static DataKey key(ByteString secret) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(secret.toByteArray());

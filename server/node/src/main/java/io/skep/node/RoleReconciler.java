@@ -114,10 +114,10 @@ final class RoleReconciler {
     }
 
     /**
-     * Starts the manager, as the first step of a node that is one.
+     * Starts the manager. On a node that starts with the manager role, this precedes the start of the agent.
      *
-     * @throws IOException when its port is taken or its log cannot be read
-     * @throws RaftStorageException when its log is damaged
+     * @throws IOException if its port is in use or its Raft log cannot be read
+     * @throws RaftStorageException if its Raft log is corrupt
      */
     void startManager(Start start) throws IOException, CredentialException {
         requireNoDuplicateManager();
@@ -157,7 +157,9 @@ final class RoleReconciler {
         startManager(new Start.ForceNewCluster());
     }
 
-    /** Starts the manager of a node that was one before; what stands in the way is tried again later. */
+    /**
+     * Restarts the manager if this node has already joined the Raft cluster. The reconciler retries after a failure.
+     */
     void resumeManager() {
         if (!isManager() || !location.managerJoined()) {
             return;
@@ -171,10 +173,10 @@ final class RoleReconciler {
     }
 
     /**
-     * Waits until the manager takes part in the cluster.
+     * Waits until the manager is part of the cluster.
      *
-     * @return false when it does not yet
-     * @throws CommandException why the cluster does not take it
+     * @return false on timeout, or if no manager is running
+     * @throws CommandException if the cluster rejects the manager
      */
     boolean awaitManagerReady(Duration timeout) throws InterruptedException, IOException {
         Manager now = manager;
@@ -269,9 +271,9 @@ final class RoleReconciler {
     }
 
     /**
-     * Waits for the manager, as long as this node is to be one and its log can be read.
+     * Waits for the manager to start, as long as this node has the manager role and the start can still succeed.
      *
-     * @return null when there is none in time, or there is to be none
+     * @return null on timeout, or if no manager will start
      */
     @Nullable
     Manager awaitManager(long nanos) throws InterruptedException {
@@ -330,7 +332,7 @@ final class RoleReconciler {
         Manager now = manager;
         if (now != null) {
             followLastUnlockKey(now);
-            // Requests are answered until the leadership is handed over.
+            // The manager keeps serving requests until it has transferred leadership.
             now.close();
         }
         setManager(null);
@@ -425,7 +427,7 @@ final class RoleReconciler {
                     failed = false;
                 } catch (IOException | CredentialException | ExecutionException e) {
                     if (threads.isStopping()) {
-                        // A file that was being read or written when the node was closed.
+                        // Closing the node has interrupted a file operation.
                         return;
                     }
                     failed = true;
@@ -528,9 +530,9 @@ final class RoleReconciler {
     }
 
     /**
-     * Encrypts the keys on disk as the cluster wants it. Only a cluster object newer than the one that the files follow
-     * counts: after a restart the log is replayed, and with it what was wanted long ago. With a new unlock key the log
-     * gets a new key too, because who read the old files has the old one.
+     * Applies the cluster's autolock setting to the keys on disk. Only a cluster object newer than the last applied one
+     * counts, because the log replay after a restart passes through outdated settings. A new unlock key also rotates
+     * the Raft log's key, because anyone who could read the old files has that key.
      */
     private void followUnlockKey(Manager now)
             throws IOException, CredentialException, InterruptedException, ExecutionException, TimeoutException {

@@ -124,7 +124,7 @@ final class RunningNode implements AutoCloseable {
                 settings, directory, credentials, known, location, role, health, threads, () -> agent, stateLock);
     }
 
-    /** Starts the agent and follows changes from now on. */
+    /** Starts the agent and the background threads. */
     void run() {
         location.applyIfConfirmed();
         TaskRunner tasksRunner = taskRunner();
@@ -254,7 +254,7 @@ final class RunningNode implements AutoCloseable {
         }
     }
 
-    /** Ends the agent, so that nothing happens any more but what the caller does. */
+    /** Stops the agent and the reporting of node conditions. The manager keeps running. */
     void stopAgent() {
         if (agent != null) {
             agent.close();
@@ -447,7 +447,7 @@ final class RunningNode implements AutoCloseable {
             }
             discovery.saveManagers();
             discovery.saveManagerNames(message.getManagerNamesList());
-            // A manager has the rules in its state, and one of an older version does not know of any.
+            // A manager reads the rules from its own state. Older managers send no rules.
             if (!isManager() && message.hasAccess()) {
                 rules.update(message.getAccess());
             }
@@ -464,7 +464,7 @@ final class RunningNode implements AutoCloseable {
                                     NodeCallsGrpc.newBlockingV2Stub(manager).answer()));
         }
 
-        /** The other host has the same address in the ingress network. */
+        /** Leaves the ingress network, where the other host with this node's identity has the same address. */
         private void leaveIngress() {
             TaskRunner running = runner;
             ClusterNetworkConfig last = tasks == null ? null : tasks.networkConfig();

@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
 record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<InetAddress> withoutSubnet) {
     static final int PORT_DEFAULT = 2377;
 
-    /** Interfaces that container engines make; their addresses are of no use to other machines. */
+    /** Interfaces created by container engines, whose addresses are unreachable from other hosts. */
     private static final Pattern ENGINE_MADE =
             Pattern.compile("docker0|skep0|skep-.*|docker_gwbridge|br-[0-9a-f]{12}|veth.*");
 
@@ -98,7 +98,7 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
         return new SwarmAddresses(rest, leased, withoutSubnet);
     }
 
-    /** Reads where to listen. */
+    /** Resolves the listen address. */
     HostPort listen(String text) {
         if (text.isEmpty()) {
             throw new SwarmException(Kind.INVALID, "invalid ListenAddr \"\": invalid empty address");
@@ -110,11 +110,11 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
     }
 
     /**
-     * Finds what to advertise.
+     * Resolves the advertise address.
      *
-     * @param text what the user said, or empty
-     * @param defaultText what the configuration says, or empty
-     * @param listen an address that is no wildcard is advertised when nothing was said
+     * @param text the address in the request, or empty
+     * @param defaultText the configured default, or empty
+     * @param listen advertised if both are empty, unless it is a wildcard address
      */
     HostPort advertise(String text, String defaultText, HostPort listen) {
         if (!text.isEmpty()) {
@@ -140,7 +140,7 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
         return new HostPort(onlyAddress(), listen.port());
     }
 
-    /** Reads where other nodes send the traffic of containers; empty means the advertised address. */
+    /** Resolves the data path address; empty means the advertise address. */
     Optional<InetAddress> dataPath(String text) {
         if (text.isEmpty()) {
             return Optional.empty();
@@ -163,7 +163,7 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
         }
     }
 
-    /** Returns the address of a manager with the port that is meant without one. */
+    /** Adds the default port to a manager address that has none. */
     static String withPort(String address) {
         return HostAndPort.hasPort(address)
                 ? address
@@ -234,7 +234,7 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
         return only;
     }
 
-    /** The addresses that count: those of IPv4, and without any of them the global ones of IPv6. */
+    /** Returns an interface's IPv4 addresses or, if it has none, its global IPv6 addresses. */
     private static List<InetAddress> usable(Interface each) {
         List<InetAddress> old = each.addresses().stream()
                 .filter(address -> address instanceof Inet4Address)
@@ -271,7 +271,7 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
         return Optional.empty();
     }
 
-    /** Reads an IP address; a host name is none, and is never looked up. */
+    /** Parses an IP address literal. Returns empty for a host name, which is never resolved. */
     private static Optional<InetAddress> literal(String text) {
         boolean looksLikeAddress =
                 text.contains(":") || (!text.isEmpty() && text.chars().allMatch(c -> c == '.' || Character.isDigit(c)));

@@ -97,7 +97,7 @@ final class SwarmDirectory {
         return directory.resolve("raft");
     }
 
-    /** Returns where the tasks of this node are kept. */
+    /** Returns the directory of this node's task store. */
     Path tasks() {
         return directory.resolve("worker");
     }
@@ -139,7 +139,7 @@ final class SwarmDirectory {
         write("manager-names", String.join("\n", names).getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Returns how the node was set up, empty when it never was. */
+    /** Returns the stored setup, if any. */
     Optional<Setup> setup() throws IOException {
         return readJson("skep-state.json", Map.class)
                 .map(setup -> new Setup(
@@ -173,7 +173,7 @@ final class SwarmDirectory {
         write("skep-state.json", writer.result());
     }
 
-    /** Removes the log of a manager that is one no longer. */
+    /** Removes the Raft log of a former manager. */
     void deleteRaft() throws IOException {
         AtomicFiles.deleteTree(raft());
     }

@@ -36,7 +36,7 @@ final class SwarmErrors {
                 + " unlock it.";
     }
 
-    /** Returns whether a manager refused a node because somebody took it out of the swarm. */
+    /** Returns whether a manager rejected a node because it was removed from the swarm. */
     static boolean isNodeRemoved(Status status, String nodeId) {
         return status.getCode() == Status.Code.PERMISSION_DENIED
                 && String.valueOf(status.getDescription()).contains("node " + nodeId + " was removed from swarm");
@@ -74,10 +74,10 @@ final class SwarmErrors {
     }
 
     /**
-     * A manager must not leave by accident.
+     * Returns the error for a manager that tries to leave without {@code --force}.
      *
-     * @param reachable managers that answer, this one among them
-     * @param unreachable managers that do not
+     * @param reachable the number of reachable managers, including this one
+     * @param unreachable the number of unreachable managers
      */
     static SwarmException leavingManager(long reachable, long unreachable) {
         if (reachable + unreachable == 1) {
@@ -94,7 +94,10 @@ final class SwarmErrors {
         return new SwarmException(Kind.UNAVAILABLE, LEAVING_MANAGER + loss + RESTORE_HINT);
     }
 
-    /** A manager that has lost its cluster must not leave by accident either. */
+    /**
+     * Returns the error for a manager that has lost contact with its cluster and tries to leave without
+     * {@code --force}.
+     */
     static SwarmException leavingLostManager() {
         return new SwarmException(
                 Kind.UNAVAILABLE, LEAVING_MANAGER + "Doing so may lose the consensus of your cluster. " + RESTORE_HINT);

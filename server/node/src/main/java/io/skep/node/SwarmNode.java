@@ -70,7 +70,7 @@ public interface SwarmNode {
             defaultAddressPools = List.copyOf(defaultAddressPools);
         }
 
-        /** Without the spec, which may hold the key of the CA. */
+        /** Omits the spec, which may contain the CA key. */
         @Override
         public String toString() {
             return "InitRequest[" + advertiseAddress + "]";
@@ -89,7 +89,7 @@ public interface SwarmNode {
             remoteAddresses = List.copyOf(remoteAddresses);
         }
 
-        /** Without the join token. */
+        /** Omits the join token. */
         @Override
         public String toString() {
             return "JoinRequest" + remoteAddresses;
@@ -123,22 +123,22 @@ public interface SwarmNode {
         return List.of();
     }
 
-    /** Returns the rules for callers of the API as this node last heard them; none when there never were any. */
+    /** Returns the access control rules that this node last received; empty if it never received any. */
     Access access();
 
-    /** Returns the cluster when this node is a manager that runs, and null otherwise. */
+    /** Returns the cluster if this node is a running manager, and null otherwise. */
     @Nullable
     ClusterAccess cluster();
 
     /**
-     * Returns the cluster as {@link #cluster} does, but waits for it while the manager of this node is being started.
+     * Like {@link #cluster}, but waits while this node's manager is starting.
      *
-     * @return null when it is not there in time, and at once when this node is not to be a manager
+     * @return null on timeout, or immediately if this node does not have the manager role
      */
     @Nullable
     ClusterAccess awaitCluster(Duration timeout) throws InterruptedException;
 
-    /** Returns the way to the cluster's registry at a manager; null when this machine is in no cluster. */
+    /** Returns a client for the cluster registry on a manager, or null if this host is not in a cluster. */
     @Nullable
     RemoteRegistry remoteRegistry();
 
@@ -150,10 +150,16 @@ public interface SwarmNode {
     /** Returns the file trees that stacks ship. Only a manager has all of them. */
     ManagerFileTrees fileTrees();
 
-    /** Makes a cluster, or takes over the one it was part of ({@code forceNewCluster}); returns the node id. */
+    /**
+     * Creates a cluster or, with {@code forceNewCluster}, becomes the only manager of the current one. Returns the node
+     * ID.
+     */
     String init(InitRequest request);
 
-    /** Joins a cluster; returns when the node is part of it, fails after 20 s while the attempt goes on. */
+    /**
+     * Joins a cluster and waits until the node is a member. Throws after 20 s, but the attempt continues in the
+     * background.
+     */
     void join(JoinRequest request);
 
     /** Makes this node the only manager of an existing cluster; returns the node ID, or nothing in a dry run. */
@@ -167,6 +173,6 @@ public interface SwarmNode {
 
     void leave(boolean force);
 
-    /** Opens the encrypted state of a locked manager. */
+    /** Decrypts the state of an autolocked manager. */
     void unlock(String key);
 }

@@ -94,7 +94,7 @@ public final class TrustedClock implements InstantSource, AutoCloseable {
         try {
             return LinuxClock.synchronizedTime();
         } catch (LinuxException e) {
-            // Denied by a seccomp filter, for one.
+            // The system call may be denied, for example by a seccomp filter.
             return Optional.empty();
         }
     }
@@ -105,7 +105,7 @@ public final class TrustedClock implements InstantSource, AutoCloseable {
         long elapsed = now - nanos;
         nanos = now;
         Instant time = system.instant();
-        // The floor rests while the clock is behind, so that a clock that is only a little behind catches up.
+        // The floor does not advance while the clock is behind, so that a slightly late clock catches up.
         Instant grown = behind ? floor : floor.plusNanos(elapsed);
         behind = time.isBefore(grown.minus(TOLERANCE));
         floor = behind || grown.isBefore(time) ? grown : time;
@@ -113,7 +113,9 @@ public final class TrustedClock implements InstantSource, AutoCloseable {
         return latest;
     }
 
-    /** Takes a time that is known to have passed, such as the start of the cluster's root certificate. */
+    /**
+     * Advances the clock to a time that is known to have passed, such as the start of the root certificate's validity.
+     */
     void notBefore(Instant time) {
         synchronized (this) {
             instant();

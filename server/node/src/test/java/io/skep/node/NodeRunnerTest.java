@@ -507,7 +507,7 @@ class NodeRunnerTest {
         }
     }
 
-    /** Whether a node takes part again, with a certificate that the cluster gave it. */
+    /** Whether a node has reconnected with a certificate that the cluster issued. */
     private boolean isRenewed(int asked, int host) {
         Node node = hosts.tryRead(asked).nodes().get(hosts.node(host).status().nodeId());
         return node != null
@@ -540,7 +540,7 @@ class NodeRunnerTest {
                         .allMatch(member -> Arrays.asList(hints).contains(member.address())));
     }
 
-    /** The machine has another address now: what was listened on is gone. */
+    /** Simulates an address change, after which the host no longer has its stored listen address. */
     private void moveListener(int host) throws IOException {
         Path file = hosts.swarmDirectory(host).resolve("skep-state.json");
         Files.writeString(

@@ -84,7 +84,7 @@ final class TestNodes implements AutoCloseable {
         return root.resolve("host" + host).resolve("swarm");
     }
 
-    /** Starts the daemon's node on a host, new or again. */
+    /** Starts or restarts the node on a host. */
     NodeRunner start(int host, String... managerHints) {
         return start(host, "", managerHints);
     }
@@ -152,7 +152,7 @@ final class TestNodes implements AutoCloseable {
                 .save(before.renewed(chain, request, lastValid), null);
     }
 
-    /** Returns how long the certificate of a host is still valid. Its key may be exchanged at the moment. */
+    /** Returns the remaining validity of a host's certificate. Does not read the key, which may be being replaced. */
     Duration certificateLeft(int host) {
         try (InputStream file = Files.newInputStream(swarmDirectory(host).resolve("certificates/swarm-node.crt"))) {
             X509Certificate leaf =
@@ -175,7 +175,7 @@ final class TestNodes implements AutoCloseable {
         }
     }
 
-    /** Lets the cluster change to another root certificate. */
+    /** Starts a rotation to another root CA. */
     void setRoot(int asked, RootCertificateAuthority next) {
         Cluster cluster = clusterObject(asked);
         ClusterSpec.Builder spec = cluster.getSpec().toBuilder();
@@ -261,7 +261,7 @@ final class TestNodes implements AutoCloseable {
         return found;
     }
 
-    /** Makes host 1 the first manager and the others up to that number join it as managers. */
+    /** Initializes a swarm on host 1, and joins hosts 2 to {@code count} as managers. */
     void formManagers(int count) {
         start(1);
         init(1, false);
@@ -337,7 +337,7 @@ final class TestNodes implements AutoCloseable {
         return cluster(asked).members().stream().filter(Member::voter).count();
     }
 
-    /** Reads through a host, empty while it cannot. */
+    /** Reads the cluster state through a host; returns an empty state if that fails. */
     ClusterState tryRead(int asked) {
         try {
             return cluster(asked).read();
@@ -346,7 +346,7 @@ final class TestNodes implements AutoCloseable {
         }
     }
 
-    /** Looks again and again, for what several processes bring about and nobody announces. */
+    /** Polls a condition that has no event to wait for. */
     static void await(String what, BooleanSupplier condition) throws InterruptedException {
         CountDownLatch never = new CountDownLatch(1);
         long end = System.nanoTime() + SOON.toNanos();

@@ -40,7 +40,7 @@ class TrustedClockTest {
         return clock;
     }
 
-    /** Ends without closing, as a power cut does. */
+    /** Advances the time without closing the clock, as before a power loss. */
     private TrustedClock runForAnHour(TrustedClock clock) {
         system = system.plus(HOUR);
         nanos += HOUR.toNanos();

@@ -32,9 +32,9 @@ final class ApiListeners implements AutoCloseable {
     private final List<Path> sockets = new ArrayList<>();
 
     /**
-     * Makes the listeners, closed as yet.
+     * Creates the listeners without opening them.
      *
-     * @param certificates null exactly when TLS is off
+     * @param certificates null if and only if TLS is off
      */
     ApiListeners(
             Configuration configuration, ServiceManager serviceManager, @Nullable ServerCertificates certificates) {
@@ -43,7 +43,6 @@ final class ApiListeners implements AutoCloseable {
         this.certificates = certificates;
     }
 
-    /** Opens all of them. */
     void open(ApiServer server) throws StartException {
         Set<ListenAddress.Descriptor> descriptors = new LinkedHashSet<>();
         try {
@@ -71,7 +70,7 @@ final class ApiListeners implements AutoCloseable {
         }
     }
 
-    /** Removes the files of the unix sockets that were made here. */
+    /** Removes the Unix socket files that this daemon created. */
     @Override
     public void close() {
         for (Path socket : sockets) {
@@ -120,7 +119,7 @@ final class ApiListeners implements AutoCloseable {
         return descriptors;
     }
 
-    /** Applies to inherited TCP sockets what the configuration checks for the others. */
+    /** Rejects an insecure inherited TCP socket, as configuration validation does for {@code tcp://} addresses. */
     private void requireSecure(ListenHost host, InetAddress bound) throws StartException {
         boolean safe = configuration.tls().mode() == TlsMode.MUTUAL || bound.isLoopbackAddress();
         if (!safe && !configuration.insecurePlainTcp()) {

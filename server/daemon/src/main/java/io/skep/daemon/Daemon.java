@@ -88,7 +88,7 @@ final class Daemon {
     /** A started component that must be closed. */
     private record Component(String name, AutoCloseable resource) {}
 
-    /** @param reader reads the configuration anew, for a reload */
+    /** @param reader reads the configuration again, for a reload */
     Daemon(LoadedConfiguration atStart, Supplier<LoadedConfiguration> reader, ServiceManager serviceManager) {
         this.atStart = atStart;
         this.configuration = atStart.configuration();
@@ -98,9 +98,9 @@ final class Daemon {
     }
 
     /**
-     * Starts, serves, stops; returns the exit code.
+     * Runs the daemon until it is stopped, and returns the exit code.
      *
-     * @param whenReady called once the API is served
+     * @param whenReady called once the API is being served
      */
     int run(Runnable whenReady) throws StartException {
         Signals.handle("TERM", this::requestStop);
@@ -119,7 +119,7 @@ final class Daemon {
         return stop();
     }
 
-    /** Ends the daemon as a signal does. */
+    /** Stops the daemon as SIGTERM does. */
     void requestStop() {
         stop.raise();
     }
@@ -229,7 +229,7 @@ final class Daemon {
                         && cluster.localState().nodes().size() <= PAUSE_NODES_MAX);
     }
 
-    /** Begins to start the engine; without one this node is a manager only. */
+    /** Creates the engine, which starts in the background. Returns null if this node runs no containers. */
     private @Nullable Engine engine() throws StartException {
         if (!configuration.engine().enabled()) {
             withoutExecutor = WITHOUT_EXECUTOR + "\"engine\" is set to \"none\"";

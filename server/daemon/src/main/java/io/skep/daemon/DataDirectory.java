@@ -32,7 +32,7 @@ final class DataDirectory implements AutoCloseable {
     /** Marks a directory that was created by a release with disk garbage collection. */
     private static final String DISK_GC_FILE = "disk-gc";
 
-    /** What there is in the data folder of each Docker Engine. */
+    /** The subdirectories that identify the data-root of a Docker Engine. */
     private static final List<String> DOCKERS = List.of("containers", "swarm", "volumes");
 
     private final Path directory;
@@ -43,7 +43,7 @@ final class DataDirectory implements AutoCloseable {
         this.lockFile = lockFile;
     }
 
-    /** Makes the folder if it is missing, for its owner only, and takes hold of it. */
+    /** Creates the directory with mode 0700 if it is missing, and locks it. */
     static DataDirectory open(Path directory) throws StartException {
         create(directory, "rwx------", "data-root");
         Path lockPath = directory.resolve(LOCK_FILE);
@@ -77,7 +77,7 @@ final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Makes a folder if it is missing, with exactly the given mode where the system has modes. */
+    /** Creates a directory if it is missing, with exactly the given mode if the file system has POSIX permissions. */
     static void create(Path directory, String mode, String key) throws StartException {
         try {
             if (Files.isDirectory(directory)) {
@@ -101,7 +101,7 @@ final class DataDirectory implements AutoCloseable {
         return Files.exists(directory.resolve(DISK_GC_FILE));
     }
 
-    /** Returns the id of this engine, the same as long as the folder lives. */
+    /** Returns the engine ID, which is generated once per data directory. */
     String engineId() throws StartException {
         Path file = directory.resolve(ENGINE_ID_FILE);
         try {
@@ -145,7 +145,7 @@ final class DataDirectory implements AutoCloseable {
                 channel.close();
             }
         } catch (IOException _) {
-            // The descriptor is gone either way, and with it the lock.
+            // The descriptor is closed despite the error, which releases the lock.
         }
     }
 }

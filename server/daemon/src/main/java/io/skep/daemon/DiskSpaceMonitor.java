@@ -84,7 +84,7 @@ final class DiskSpaceMonitor {
 
     private boolean isFull(Path directory) {
         long reserve = Math.min(RESERVE_BYTES_MAX, directory.toFile().getTotalSpace() * RESERVE_PERCENT / 100);
-        // A higher limit for clearing, so that use near the limit does not write to the Raft log at each check.
+        // Hysteresis, so that usage near the limit does not cause a Raft write at each check.
         return directory.toFile().getUsableSpace() < (full.contains(directory) ? reserve * 3 / 2 : reserve);
     }
 

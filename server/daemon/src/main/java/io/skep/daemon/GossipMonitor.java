@@ -89,7 +89,7 @@ final class GossipMonitor {
         return manager != null && NodeCapabilities.featureLevel(manager) >= FeatureLevel.APPLICATIONS;
     }
 
-    /** A leader that does not gossip would never see the nodes return that its predecessor has marked. */
+    /** Clears the previous leader's marks, because a leader that does not gossip would never see those nodes return. */
     private static Map<String, Boolean> cleared(ClusterState state) {
         return state.nodes().values().stream()
                 .filter(each -> each.getStatus().getMissingFromGossip())

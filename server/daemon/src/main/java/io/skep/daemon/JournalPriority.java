@@ -29,7 +29,9 @@ final class JournalPriority {
         return lines.lines().map(line -> prefix + line + "\n").collect(Collectors.joining());
     }
 
-    /** The variable is inherited even where the stream was redirected, so it names the stream's device and inode. */
+    /**
+     * Compares the stream's device and inode with JOURNAL_STREAM, which is inherited even if the stream was redirected.
+     */
     static boolean isJournal(@Nullable String variable, Path stream) {
         try {
             return variable != null

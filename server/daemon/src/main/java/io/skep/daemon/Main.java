@@ -18,7 +18,10 @@ public final class Main {
 
     private Main() {}
 
-    /** Runs until a signal ends it; exit code 1 for a mistake in the configuration or at start, 2 for a bad flag. */
+    /**
+     * Runs the daemon until it is signalled. Exits with 1 for a configuration or startup error, and 2 for a usage
+     * error.
+     */
     public static void main(String[] arguments) {
         System.exit(run(List.of(arguments)));
     }
@@ -57,7 +60,7 @@ public final class Main {
         }
     }
 
-    /** Makes a daemon that reads its configuration anew, from the same places, when it is told to. */
+    /** Creates a daemon that reloads its configuration from the same sources. */
     static Daemon daemon(
             LoadedConfiguration loaded,
             DaemonArguments arguments,

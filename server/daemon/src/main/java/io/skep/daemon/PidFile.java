@@ -63,8 +63,8 @@ final class PidFile implements AutoCloseable {
     }
 
     /**
-     * Whether a process is a daemon. After a reboot the number may be another program's; where the command line of a
-     * process cannot be seen, it is taken for a daemon.
+     * Whether a process is skepd; after a reboot, another process may have the PID. A process whose command line is
+     * unreadable is assumed to be skepd.
      */
     private static boolean isDaemon(long pid) {
         if (pid == ProcessHandle.current().pid()) {

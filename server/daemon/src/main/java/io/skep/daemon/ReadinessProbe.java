@@ -36,7 +36,7 @@ final class ReadinessProbe {
     private @Nullable NodeCondition failure;
     private @Nullable NodeCondition raised;
 
-    /** Creates the only source of the type of {@code whenBlocked}. */
+    /** Creates a probe, which must be the only source of conditions of the type of {@code whenBlocked}. */
     ReadinessProbe(
             Supplier<Optional<NodeCondition>> check,
             NodeCondition whenBlocked,

@@ -16,11 +16,11 @@ final class RuntimeScripts {
     private RuntimeScripts() {}
 
     /**
-     * Writes the scripts that are needed.
+     * Writes the wrapper scripts.
      *
-     * @param runtimes programs by name, some with arguments behind them
+     * @param runtimes the commands by runtime name, optionally with arguments
      * @param directory must allow execution, unlike /run, which is often mounted noexec
-     * @return paths of programs by name
+     * @return the executables by runtime name
      */
     static Map<String, String> write(Map<String, String> runtimes, Path directory) throws StartException {
         Map<String, String> paths = new TreeMap<>(runtimes);
@@ -29,7 +29,7 @@ final class RuntimeScripts {
                 try {
                     Files.createDirectories(directory);
                     Path script = directory.resolve(runtime.getKey());
-                    // Made beside it: a shim may be about to run the one that is there.
+                    // Replace the script atomically, because a shim may be about to run it.
                     Path next = Files.createTempFile(directory, ".new", "");
                     Files.writeString(next, "#!/bin/sh\nexec " + runtime.getValue() + " \"$@\"\n");
                     Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rwx------"));

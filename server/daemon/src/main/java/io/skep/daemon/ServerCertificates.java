@@ -71,7 +71,7 @@ final class ServerCertificates implements Supplier<SslContext> {
         return loaded.context();
     }
 
-    /** Takes over files that changed and are at rest since the last call. */
+    /** Reloads the files if they have changed, but have been stable since the previous call. */
     synchronized void check() {
         List<String> now = fingerprints();
         boolean atRest = now.equals(seen);
@@ -92,7 +92,7 @@ final class ServerCertificates implements Supplier<SslContext> {
         }
     }
 
-    /** Returns which of the certificates in use expire soon, a sentence each. */
+    /** Returns a warning for each certificate in use that expires soon. */
     List<String> expiryWarnings(Instant now) {
         return ExpiryWarnings.current(named(), now);
     }
@@ -121,7 +121,7 @@ final class ServerCertificates implements Supplier<SslContext> {
         return List.copyOf(named().values());
     }
 
-    /** Logs those of the warnings that are new. */
+    /** Logs the expiry warnings that have not been logged yet. */
     void logExpiry() {
         expiry.due(named(), Instant.now()).forEach(LOG::warn);
     }

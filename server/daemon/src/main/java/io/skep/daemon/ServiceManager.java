@@ -35,7 +35,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
 
     static ServiceManager of(Map<String, String> environment, long pid) {
         String notifySocket = environment.getOrDefault("NOTIFY_SOCKET", "");
-        // The variables can be inherited from a parent they were meant for.
+        // The variables may have been intended for a parent process.
         if (!environment.getOrDefault("LISTEN_PID", "").equals(Long.toString(pid))) {
             return new ServiceManager(List.of(), notifySocket);
         }
@@ -55,9 +55,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
         return new ServiceManager(sockets, notifySocket);
     }
 
-    /**
-     * Selects by what stands after {@code fd://}: nothing selects all, a number one descriptor, else all of that name.
-     */
+    /** Selects sockets by the text after {@code fd://}: a name, a descriptor number, or empty for all. */
     List<Socket> select(String which) {
         return sockets.stream()
                 .filter(socket -> which.isEmpty()
@@ -74,7 +72,7 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
         sendNotification("STOPPING=1");
     }
 
-    /** Asks for this much more time to stop, counted from now. */
+    /** Extends the stop timeout to this duration from now. */
     void extendTimeout(Duration more) {
         sendNotification("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(more));
     }

@@ -10,7 +10,7 @@ import java.lang.reflect.Proxy;
 final class Signals {
     private Signals() {}
 
-    /** Lets a signal call the handler, on a thread of its own; does nothing where there is no such signal. */
+    /** Installs a handler, which runs on its own thread. Does nothing if the platform lacks the signal. */
     static void handle(String name, Runnable handler) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");

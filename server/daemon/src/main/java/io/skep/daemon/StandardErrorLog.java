@@ -41,7 +41,7 @@ public final class StandardErrorLog implements LoggingProvider {
     private static volatile Level level = Level.INFO;
     private static volatile LogFormat format = LogFormat.TEXT;
 
-    /** Sets level and format from now on, and takes over what libraries write by java.util.logging. */
+    /** Sets the level and format, and redirects java.util.logging to this log. */
     static void configure(Configuration.Log log) {
         level = level(log.level());
         format = log.format();
@@ -66,7 +66,7 @@ public final class StandardErrorLog implements LoggingProvider {
         return new NopContextProvider();
     }
 
-    /** Returns the least level there can be: the loggers ask once and keep the answer. */
+    /** Returns the lowest level, because loggers cache the result and the configured level can change. */
     @Override
     public Level getMinimumLevel() {
         return Level.TRACE;
@@ -124,7 +124,7 @@ public final class StandardErrorLog implements LoggingProvider {
         return messageLevel.compareTo(Level.DEBUG) > 0 || current == Level.TRACE || callerIsOurs();
     }
 
-    /** Finds out who logs; asked only while debugging. */
+    /** Whether the caller of the logger is Skep's own code. Used only for debug logging. */
     private static boolean callerIsOurs() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
@@ -149,7 +149,7 @@ public final class StandardErrorLog implements LoggingProvider {
             try {
                 STANDARD_ERROR.write(JournalPriority.mark(messageLevel, line).getBytes(StandardCharsets.UTF_8));
             } catch (IOException _) {
-                // Nobody reads the log any more, and there is no other place to say so.
+                // Standard error is no longer writable, so the failure cannot be reported.
                 level = Level.OFF;
             }
         }

@@ -11,7 +11,7 @@ final class StopSignal {
     private final AtomicReference<Thread> stopper = new AtomicReference<>();
     private volatile boolean forced;
 
-    /** Takes a signal. */
+    /** Records a shutdown signal. */
     void raise() {
         if (requested.getCount() == 0) {
             forced = true;
@@ -37,7 +37,7 @@ final class StopSignal {
     /**
      * Runs the graceful shutdown, and abandons it on a timeout or a second signal.
      *
-     * @param limit none waits for ever
+     * @param limit empty for no timeout
      */
     Outcome run(Runnable cleanEnd, Optional<Duration> limit) {
         Thread worker = Thread.ofPlatform().daemon().name("stop").unstarted(cleanEnd);

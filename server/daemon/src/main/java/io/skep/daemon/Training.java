@@ -43,14 +43,14 @@ final class Training {
             "/images/json",
             "/volumes",
             "/unknown");
-    /** Its image is at a registry that is not there. */
+    /** A service whose image is in a nonexistent registry. */
     private static final String SERVICE = """
             {"Name": "trained", "TaskTemplate": {"ContainerSpec": {"Image": "127.0.0.1:1/image:1"}}, "Mode": {"Replicated": {"Replicas": 1}}}""";
 
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
     private static final Path BUSYBOX = Path.of("/bin/busybox");
 
-    /** What follows is the name of its network. */
+    /** The start of a container spec; the caller appends the network mode. */
     private static final String CONTAINER = """
             {"Image": "trained", "Cmd": ["/busybox", "echo", "trained"], "ExposedPorts": {"80/tcp": {}},
              "HostConfig": {"PortBindings": {"80/tcp": [{}]}, "NetworkMode": \"""";
@@ -63,7 +63,10 @@ final class Training {
         this.socket = directory.resolve("s.sock");
     }
 
-    /** Takes an empty folder to live in, and the network of a container: none, unless the host's may change. */
+    /**
+     * Runs the training. The arguments are an empty working directory and the container's network mode, which must be
+     * "none" unless the host's network configuration may be changed.
+     */
     public static void main(String[] arguments) throws Exception {
         Training training = new Training(Path.of(arguments[0]));
         int port;
@@ -95,7 +98,7 @@ final class Training {
         HostEnvironment surroundings = new HostEnvironment(Map.of(), false, directory, false);
         LoadedConfiguration loaded = LoadedConfiguration.load(parsed, surroundings);
         StandardErrorLog.configure(loaded.configuration().log());
-        // By the way of the program itself, so that the cache has its class too.
+        // Created through Main, so that the cache contains that class too.
         Daemon daemon = Main.daemon(loaded, parsed, surroundings, ServiceManager.of(Map.of(), 0));
         return daemon.run(() -> {
             work.run();

@@ -15,7 +15,6 @@ class DataDirectoryTest {
     @TempDir
     private Path directory;
 
-    /** Whoever brings the daemon.json of a Docker Engine may name its folder in it. */
     @Test
     void collectsGarbageByDefaultOnlyIfNew(@TempDir Path parent) throws Exception {
         DataDirectory.open(parent.resolve("new")).close();

@@ -77,7 +77,7 @@ class SkepdTest {
         assertThat(directory.resolve("pid")).doesNotExist();
     }
 
-    /** The machine that is called has no docker command but the one of packaging. */
+    /** The remote host has only the docker command from Skep's package. */
     @Test
     void isReachableOverSsh() throws Exception {
         ready(start(host(socket())));
@@ -157,7 +157,7 @@ class SkepdTest {
                     "--tlskey",
                     client.resolve("key.pem").toString()));
         } else {
-            // Without these it would look into the home folder.
+            // Without these flags, the CLI would use the certificates in the home directory.
             command.addAll(List.of("--tlscert=", "--tlskey="));
         }
         command.addAll(List.of("version", "--format", "{{.Server.Version}}"));
@@ -204,7 +204,7 @@ class SkepdTest {
                 "--since=1");
         assertThat(dockerTls(port, client).exitCode()).isZero();
 
-        // Whoever has the old CA's certificates is out once the files are replaced.
+        // Clients with certificates from the old CA are rejected once the files are replaced.
         TestCertificates next = new TestCertificates(directory.resolve("next"));
         Path nextServer = next.server("server", 2);
         for (String file : List.of("ca.pem", "key.pem", "cert.pem")) {
@@ -214,7 +214,7 @@ class SkepdTest {
         assertThat(dockerTls(port, next.client("client", 2)).exitCode()).isZero();
         assertThat(dockerTls(port, client).exitCode()).isNotZero();
 
-        // Of a key and a certificate that are replaced one after the other, none is used before both are there.
+        // If the key and the certificate are replaced one at a time, neither is used until they match.
         Path third = next.server("third", 2);
         Files.copy(third.resolve("key.pem"), server.resolve("key.pem"), StandardCopyOption.REPLACE_EXISTING);
         skepd.await("does not match certificate");
@@ -223,7 +223,7 @@ class SkepdTest {
         skepd.await("CN=third");
         assertThat(dockerTls(port, next.client("client", 2)).exitCode()).isZero();
 
-        // A file that cannot be used changes nothing.
+        // An invalid file leaves the current certificates in use.
         Files.writeString(server.resolve("cert.pem"), "-----BEGIN CERTIFICATE-----\n");
         skepd.signal("HUP");
         skepd.await("keeping the current ones: " + server.resolve("cert.pem") + ": block");
@@ -254,7 +254,7 @@ class SkepdTest {
         assertThat(docker(socket(), "info", "--format", "{{.Labels}}")).isEqualTo("[zone=b]");
     }
 
-    /** The example that the configuration was made for: dockerd refuses it when the unit also says fd://. */
+    /** dockerd refuses to start if the file sets hosts and the systemd unit passes fd://; Skep merges them. */
     @Test
     void mergesHostsFromFileFlagsAndSystemd() throws Exception {
         int port = freePort();
@@ -350,7 +350,7 @@ class SkepdTest {
         first.signal("KILL");
         first.exitCode();
         assertThat(socketPath()).exists();
-        // The number of a process that lives but is no daemon, as after a reboot.
+        // The PID of a live process that is not skepd, as after a reboot.
         Files.writeString(
                 directory.resolve("pid"), Long.toString(ProcessHandle.current().pid()));
 
@@ -458,7 +458,7 @@ class SkepdTest {
     void secondSignalForcesExit() throws Exception {
         TestProcess skepd = ready(start(host(socket()), "--shutdown-timeout=-1"));
         try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(socketPath()))) {
-            // A request whose body does not come holds up the clean end.
+            // A request whose body never arrives delays the graceful shutdown.
             client.write(StandardCharsets.US_ASCII.encode(
                     "POST /services/create HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n"));
             assertThat(client.read(ByteBuffer.allocate(100))).isPositive();
@@ -470,7 +470,7 @@ class SkepdTest {
         }
     }
 
-    /** Starts skepd with folders of this test. */
+    /** Starts skepd in this test's directories. */
     private TestProcess start(String... flags) throws IOException {
         Path empty = directory.resolve("empty.json");
         Files.writeString(empty, "{}");
@@ -490,7 +490,7 @@ class SkepdTest {
         return program;
     }
 
-    /** Returns a command that waits for a connection, then becomes skepd with the socket. */
+    /** Returns a command that waits for a connection and then starts skepd by socket activation. */
     private List<String> activation(String listen, String... flags) throws IOException {
         List<String> command = new ArrayList<>(List.of("systemd-socket-activate", "--listen=" + listen));
         List<String> all = new ArrayList<>(List.of(

@@ -21,7 +21,7 @@ class SystemdUnitsTest {
 
     @Test
     void unitsPassSystemdVerification() throws Exception {
-        // The one difference to an installed Skep: there, the program is in /usr/bin.
+        // The only difference from an installed Skep is the path of the binary.
         Path program = Path.of("../../bin/skepd").toRealPath();
         for (String unit : List.of("skepd.service", "skepd.socket")) {
             String text = Files.readString(UNITS.resolve(unit)).replace("/usr/bin/skepd", program.toString());
@@ -43,7 +43,7 @@ class SystemdUnitsTest {
         assertThat(verdict.lines()).noneMatch(line -> line.contains("skepd."));
     }
 
-    /** Containers inherit them. */
+    /** Containers inherit the service's resource limits. */
     @Test
     void theServiceChangesOnlyTheLimitOfProcesses() throws Exception {
         assertThat(Files.readAllLines(UNITS.resolve("skepd.service")))

@@ -11,7 +11,7 @@ import java.nio.file.StandardCopyOption;
 final class TestCertificates {
     private final Path directory;
 
-    /** Makes a CA. */
+    /** Creates a CA. */
     TestCertificates(Path directory) throws IOException, InterruptedException {
         this.directory = Files.createDirectories(directory);
         openssl(
@@ -30,17 +30,17 @@ final class TestCertificates {
                 "ca.pem");
     }
 
-    /** Makes a server's certificate for localhost and returns its folder. */
+    /** Issues a server certificate for localhost and returns its directory. */
     Path server(String name, int days) throws IOException, InterruptedException {
         return issue(name, days, "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth\n");
     }
 
-    /** Makes a client's certificate, expired when the days are negative, and returns its folder. */
+    /** Issues a client certificate, expired if {@code days} is negative, and returns its directory. */
     Path client(String name, int days) throws IOException, InterruptedException {
         return issue(name, days, "extendedKeyUsage=clientAuth\n");
     }
 
-    /** Returns a folder with nothing but the CA, for a client without certificate. */
+    /** Returns a directory with only the CA certificate, for a client without a certificate. */
     Path stranger() throws IOException {
         Path owner = Files.createDirectories(directory.resolve("stranger"));
         Files.copy(directory.resolve("ca.pem"), owner.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);

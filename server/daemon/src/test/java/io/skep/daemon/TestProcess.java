@@ -34,7 +34,7 @@ final class TestProcess implements AutoCloseable {
         return new TestProcess(process);
     }
 
-    /** Runs to the end and returns the output, whatever the exit code. */
+    /** Runs a command until it exits, ignoring the exit code. */
     static TestProcess run(List<String> command) throws IOException, InterruptedException {
         TestProcess program = start(Map.of(), command);
         program.exitCode();
@@ -49,10 +49,10 @@ final class TestProcess implements AutoCloseable {
     static List<String> skepd(String... arguments) {
         String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         List<String> entries = new ArrayList<>(List.of(classPath.split(java.io.File.pathSeparator, -1)));
-        // Tests log through tinylog's own end, the daemon does not.
+        // Tests use tinylog's default provider, but the daemon has its own.
         entries.removeIf(entry -> Path.of(entry).getFileName().toString().startsWith("tinylog-impl"));
         List<String> command = new ArrayList<>(List.of(
-                // Whoever runs the tests in the background has made them deaf to these, and their children too.
+                // A test run in the background ignores these signals, and child processes would inherit that.
                 "env",
                 "--default-signal=HUP,INT,TERM",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -83,7 +83,7 @@ final class TestProcess implements AutoCloseable {
         }
     }
 
-    /** Waits for a line that holds the text, among those that were there or will come, and returns it. */
+    /** Waits for a past or future output line that contains the text, and returns it. */
     String await(String text) {
         return await(line -> line.contains(text), text);
     }

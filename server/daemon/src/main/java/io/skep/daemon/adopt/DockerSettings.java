@@ -34,7 +34,7 @@ final class DockerSettings {
     private final List<AdoptionFinding> findings = new ArrayList<>();
     private Configuration configuration;
 
-    /** Merges the files, and writes nothing yet. The info has the settings that Docker may have got as flags. */
+    /** Merges the files without writing anything. Docker's info supplies the settings that may have come from flags. */
     DockerSettings(Path dockerFile, JsonView info, Path skepFile) throws IOException {
         this.skepFile = skepFile;
         this.merged = new TreeMap<>(read(skepFile));
@@ -82,7 +82,10 @@ final class DockerSettings {
         AtomicFiles.write(skepFile, ("{\n" + String.join(",\n", lines) + "\n}\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns the rejected keys with their errors. A key may need others, so they are tried until none is left. */
+    /**
+     * Adds the supported keys, and returns the others with their errors. A key may depend on another, so rejected keys
+     * are retried until a pass adds none.
+     */
     private Map<String, String> addSupported(Map<String, @Nullable Object> pending) throws IOException {
         if (tryAdd(pending) == null) {
             return Map.of();
@@ -132,7 +135,7 @@ final class DockerSettings {
         }
     }
 
-    /** Docker hides a proxy's password behind xxxxx. */
+    /** Skips empty and redacted values; Docker replaces a proxy's password with xxxxx. */
     private static void putUnlessEmpty(Map<String, @Nullable Object> settings, String key, JsonView value) {
         if (!value.list().isEmpty() || (!value.text().isEmpty() && !value.text().contains("xxxxx"))) {
             settings.putIfAbsent(key, value.value());

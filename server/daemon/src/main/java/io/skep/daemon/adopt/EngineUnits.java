@@ -33,8 +33,8 @@ final class EngineUnits {
     }
 
     /**
-     * Stops Docker and its containers, and keeps it from starting. A condition does that, because a disabled unit still
-     * starts at a package upgrade, and one in {@code /etc} cannot be masked.
+     * Stops Docker and its containers, and prevents it from starting. This uses a unit condition, because a disabled
+     * unit still starts at a package upgrade, and a unit in {@code /etc} cannot be masked.
      */
     static void stopDocker() throws IOException, InterruptedException {
         for (String unit : DOCKER) {

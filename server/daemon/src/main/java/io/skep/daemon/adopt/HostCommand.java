@@ -12,7 +12,7 @@ final class HostCommand {
 
     private HostCommand() {}
 
-    /** Returns the output, and fails with it unless the exit code is 0. */
+    /** Returns a command's output, or throws an exception with that output if the exit code is not 0. */
     static String run(String... command) throws IOException, InterruptedException {
         return run(List.of(command), "");
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 
 /** Runs Skep's engine on the data directory of a stopped daemon, without an API and outside any swarm. */
 public interface OfflineEngine {
-    /** What to do while the engine runs. */
+    /** An action that needs the running engine. */
     interface Work {
         void run(Engine engine) throws IOException, InterruptedException;
     }

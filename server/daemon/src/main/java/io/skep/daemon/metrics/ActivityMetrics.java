@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts and times this node's operations from its creation on, which is the first scrape. Thread-safe. */
 final class ActivityMetrics implements Timings.Listener {
-    /** The details are routes and fixed words, so their number is bounded. */
+    /** Histograms by operation and detail. Details are API routes or constants, so their number is bounded. */
     private final Map<Operation, Map<String, LatencyHistogram>> histograms = new EnumMap<>(Operation.class);
 
     private final LongAdder events = new LongAdder();

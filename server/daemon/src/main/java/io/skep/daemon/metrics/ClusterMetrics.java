@@ -106,7 +106,7 @@ final class ClusterMetrics {
         writeStates(tasks);
     }
 
-    /** Includes the states that nothing is in. */
+    /** Counts the occurrences of each state, including states with a count of zero. */
     private static <S extends Enum<S>> Map<S, Integer> count(Class<S> type, Stream<S> states) {
         Map<S, Integer> counts = new EnumMap<>(type);
         known(type).forEach(each -> counts.put(each, 0));

@@ -57,7 +57,7 @@ final class Exposition {
     /**
      * Adds a sample whose name has a suffix, such as {@code _bucket}.
      *
-     * @param more empty unless {@code labels} has some
+     * @param more additional labels; must be empty if {@code labels} is empty
      */
     void add(String suffix, MetricLabels labels, MetricLabels more, double value) {
         page.writeBytes(metric);

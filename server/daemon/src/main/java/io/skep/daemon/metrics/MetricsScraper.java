@@ -23,7 +23,10 @@ final class MetricsScraper {
         this.activity = new ActivityMetrics(sources);
     }
 
-    /** Returns a buffer that the caller must release. On the daemon's small heap, it would cause full collections. */
+    /**
+     * Returns a direct buffer that the caller must release. A buffer on the daemon's small heap would cause full
+     * collections.
+     */
     ByteBuf scrape() {
         ByteBuf page = Unpooled.directBuffer(lastLength + LENGTH_MARGIN);
         try {

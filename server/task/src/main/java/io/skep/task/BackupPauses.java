@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The containers that backups have paused. Each has a file from before its pause until after its end, so that a daemon
- * that was killed in between unpauses it at its next start. Backups of several volumes may share a pause. Thread-safe.
+ * Tracks the containers that backups have paused. A marker file exists throughout each pause, so that a daemon that was
+ * killed unpauses the container at its next start. Backups of several volumes may share a pause. Thread-safe.
  */
 final class BackupPauses {
     private static final Logger LOG = LoggerFactory.getLogger(BackupPauses.class);
@@ -29,13 +29,13 @@ final class BackupPauses {
     private final Path directory;
     private final Map<String, Integer> users = new HashMap<>();
 
-    /** The pause of some containers. */
+    /** A handle that releases the pause when closed. */
     interface Pause extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** @param directory on a file system that lasts as long as containers run, and no longer */
+    /** @param directory for the marker files; it must survive a daemon restart, but not a reboot */
     BackupPauses(Supplier<Containers> containers, Path directory) {
         this.containers = containers;
         this.directory = directory;
@@ -57,7 +57,7 @@ final class BackupPauses {
         }
     }
 
-    /** Pauses containers. One that its user has paused is left alone, also afterwards. */
+    /** Pauses containers. A container that the user has already paused is not unpaused afterwards. */
     synchronized Pause pause(List<Container> wanted) throws IOException {
         List<String> held = new ArrayList<>();
         boolean done = false;

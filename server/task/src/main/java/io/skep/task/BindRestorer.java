@@ -45,7 +45,7 @@ final class BindRestorer implements VolumeJobWorker.Job {
         boolean mountPoint = Files.isDirectory(path)
                 && !Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"));
         Path download = mountPoint ? path.resolve(DOWNLOAD) : parent.resolve(DOWNLOAD + "-" + path.getFileName());
-        // This check spares the download, and the tasks a restart that would be of no use.
+        // Fail early, to avoid a useless download and task restart.
         requireNone(claim, users(bound).filter(container -> !isStoppedByHold(container, claim)));
         try {
             VolumeRestorer.prepareDownload(restic, snapshot, download);
@@ -77,7 +77,7 @@ final class BindRestorer implements VolumeJobWorker.Job {
         return BackupMounts.bindName(service, claim.getHostPath()).equals(claim.getName());
     }
 
-    /** Such a container would go on using the replaced data. */
+    /** Fails if a container uses the path, because it would keep using the replaced data. */
     private static void requireNone(VolumeClaim claim, Stream<ContainerRecord> users) throws IOException {
         ContainerRecord user = users.findFirst().orElse(null);
         if (user != null) {
@@ -86,7 +86,7 @@ final class BindRestorer implements VolumeJobWorker.Job {
         }
     }
 
-    /** The former data is never in the download's directory, which is deleted. */
+    /** Swaps in the restored data. The old data never enters the download directory, which is deleted afterwards. */
     private static void replace(Path path, Path staged) throws IOException {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             Files.move(staged, path);

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterImagePeers implements ImagePeers {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterImagePeers.class);
 
-    /** Another node may be fetching the same; who waits longer fetches it too. */
+    /** How long to wait for another node that is fetching the same blob, before fetching it here too. */
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private final ManagerConnector managers;
@@ -88,7 +88,7 @@ final class ClusterImagePeers implements ImagePeers {
                 }
             } catch (StatusException e) {
                 switch (e.getStatus().getCode()) {
-                    // Managers of Docker and older ones know no such call; others may not let this node have it.
+                    // Docker managers and older Skep managers lack this RPC; others may deny this node access.
                     case UNIMPLEMENTED, PERMISSION_DENIED, UNAVAILABLE -> disable(e);
                     default ->
                         LOG.debug(

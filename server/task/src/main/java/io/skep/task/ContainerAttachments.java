@@ -44,7 +44,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
     private final Supplier<Containers> containers;
     private final Map<String, AttachmentState> byTask = new ConcurrentHashMap<>();
 
-    /** Containers that wait for a place. */
+    /** The containers that are waiting for an attachment. */
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable NetworkAttacher attacher;
@@ -53,7 +53,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
         this.containers = containers;
     }
 
-    /** @param next leads to managers; null when the node is part of no swarm any more */
+    /** @param next the client for the managers; null once the node has left the swarm */
     void setAttacher(@Nullable NetworkAttacher next) {
         attacher = next;
     }
@@ -160,7 +160,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
     }
 
     private void release(String taskId) {
-        // If managers do not hear of it now, they hear from the agent that the task has ended.
+        // If the detach request fails, the managers learn of the release from the agent's task status report.
         stateOf(taskId).released.complete(null);
         Thread.ofVirtual().name("detach-" + taskId).start(() -> {
             NetworkAttacher current = attacher;
@@ -186,7 +186,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
     private final class AttachmentController implements TaskController {
         private final Task task;
 
-        /** Whether the task ran before this agent did. */
+        /** Whether the task was already running when this agent started. */
         private boolean resumed = true;
 
         AttachmentController(Task task) {
@@ -200,7 +200,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
 
         @Override
         public TaskOperation start() {
-            // The attachment of a name lookup has no container: if its release failed, it ends like any leftover.
+            // The attachment of a name lookup has no container. If its release failed, it is cleaned up as an orphan.
             resumed = task.getSpec().getAttachment().getContainerId().equals(NO_CONTAINER);
             stateOf(task.getId()).assigned.complete(task);
             return TaskOperation.done();

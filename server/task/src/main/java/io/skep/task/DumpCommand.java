@@ -60,7 +60,7 @@ final class DumpCommand implements ProcessOutput.Listener {
         }
     }
 
-    /** The shell passes no signal on to the programs that it has started. */
+    /** Terminates the command and its descendants, because the shell does not forward signals. */
     private static void end(Exec exec) {
         List<ProcessHandle> children = ProcessHandle.of(exec.inspect().getPid()).stream()
                 .flatMap(ProcessHandle::descendants)

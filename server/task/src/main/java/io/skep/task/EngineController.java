@@ -53,7 +53,7 @@ final class EngineController implements TaskController {
     private long launchedNanos = System.nanoTime();
     private boolean abandoned;
 
-    /** Makes the controller of any task: one that cannot run here may still have to be removed. */
+    /** Creates a controller without validating the task, because a task that cannot run here may still need removal. */
     EngineController(EngineExecutor executor, Task task) {
         this.executor = executor;
         this.taskId = task.getId();
@@ -61,9 +61,9 @@ final class EngineController implements TaskController {
     }
 
     /**
-     * Gives the task up, unless its container may have got a process since the caller looked.
+     * Abandons the task, unless its container may have started since the caller listed the processes.
      *
-     * @param checkedNanos when the caller began to look for its processes
+     * @param checkedNanos when the caller started to list them
      */
     boolean abandon(long checkedNanos) {
         synchronized (this) {
@@ -233,7 +233,7 @@ final class EngineController implements TaskController {
         }
     }
 
-    // ---- what they do
+    // ---- operation bodies
 
     private void prepareNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         if (find() == null) {
@@ -270,7 +270,7 @@ final class EngineController implements TaskController {
         cancellation.check();
         String failure = pullFailure;
         create = TaskNetworkMode.apply(create, task, TaskNetworkMode.provider(executor, task));
-        // A pull can take minutes.
+        // Check the volumes again, because a pull can take minutes.
         executor.volumes().require(task);
         // Before the container is created, which fills an empty volume from the image.
         cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
@@ -293,7 +293,10 @@ final class EngineController implements TaskController {
         }
     }
 
-    /** Comes before all else, so that a task which waits for days neither asks a registry nor writes meanwhile. */
+    /**
+     * Checks the mount sources. This runs first, so that a task that waits for days causes no registry requests or disk
+     * writes.
+     */
     private void requireMountSources(HostConfig host, Cancellation cancellation)
             throws TaskFailure, IOException, InterruptedException {
         Containers containers = executor.containers();
@@ -308,7 +311,10 @@ final class EngineController implements TaskController {
         }
     }
 
-    /** Returns why the image could not be had; one that is here may do. */
+    /**
+     * Pulls the image, and returns the error or an empty string. A failure is not fatal, because a local copy may
+     * exist.
+     */
     private String pull(TaskContainer wanted, Cancellation cancellation)
             throws TaskFailure, IOException, InterruptedException {
         try {
@@ -367,7 +373,10 @@ final class EngineController implements TaskController {
         return TaskFailure.exited(state.getExitCode(), ExitReasons.withOomKill(state, reason));
     }
 
-    /** Takes the state from before the stop, because checks that fail during a stop say nothing about its cause. */
+    /**
+     * Stops an unhealthy container. The reason comes from the state before the stop, because health checks that fail
+     * during the stop do not show the cause.
+     */
     private TaskFailure stopUnhealthy(Container found, ContainerState unhealthy) throws InterruptedException {
         stop(found, "", gracePeriod());
         ContainerState stopped = found.record().getState();
@@ -411,7 +420,9 @@ final class EngineController implements TaskController {
         }
     }
 
-    /** Waits until the state of a container is as wanted, or it is gone. Stops a companion that loses its provider. */
+    /**
+     * Waits until a container's state meets the condition, or it is removed. Stops a companion that loses its provider.
+     */
     private void awaitChange(
             Container found, Cancellation cancellation, java.util.function.Predicate<ContainerState> condition)
             throws TaskFailure, InterruptedException {
@@ -464,7 +475,10 @@ final class EngineController implements TaskController {
         return state.hasHealth() && state.getHealth().getStatus().equals("unhealthy");
     }
 
-    /** The managers stop a provider's companions with it. They go first, so that they do not outlive its tunnel. */
+    /**
+     * Waits for a provider's companions, which the managers stop together with it. They must exit first, so that they
+     * do not outlive its tunnel.
+     */
     private void awaitCompanions(Cancellation cancellation) throws TaskFailure, InterruptedException {
         Container found = find();
         Container companion = found == null ? null : TaskNetworkMode.runningCompanion(executor, found);
@@ -498,7 +512,7 @@ final class EngineController implements TaskController {
         try {
             executor.trees().afterExit(found);
         } catch (IOException e) {
-            // The removal of the container tries again.
+            // This is retried when the container is removed.
             LOG.warn(
                     "failed to move the files that a task wrote to its volume: task.id={}: {}", taskId, e.getMessage());
         }
@@ -515,7 +529,7 @@ final class EngineController implements TaskController {
         executor.removed(taskId);
     }
 
-    /** Returns the container, which others may have removed since it was found last. */
+    /** Returns the task's container, or null. The cached one may have been removed externally. */
     private @Nullable Container find() {
         Container known = container;
         if (known == null || !executor.containers().exists(known)) {
@@ -543,9 +557,9 @@ final class EngineController implements TaskController {
                 TaskContainer.nanos(task.getSpec().getContainer().getStopGracePeriod()));
     }
 
-    // ---- what is reported
+    // ---- status
 
-    /** Returns a port with the number that it has on the node, which the engine chose if nobody named one. */
+    /** Fills in the host port that the engine allocated, if the spec has none. */
     private static PortConfig published(PortConfig port, @Nullable PortBindings bound) {
         if (port.getPublishedPort() != 0 || bound == null || bound.getBindingsCount() == 0) {
             return port;

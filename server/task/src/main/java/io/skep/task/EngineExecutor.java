@@ -77,20 +77,20 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private volatile Consumer<RuntimeOutage> outageListener = _ -> {};
     private final AtomicLong failures = new AtomicLong();
 
-    /** What is to be done when something happens to a container, by the id of the container. */
+    /** The callbacks for container events, by container ID. */
     private final Map<String, List<Runnable>> watchers = new ConcurrentHashMap<>();
 
     /** By task id, until the task is removed. */
     private final Map<String, EngineController> controllers = new ConcurrentHashMap<>();
 
-    /** Woken when anything happens to a container. */
+    /** Released at each engine event, to wake the callers of {@link #awaitStart}. */
     private final Set<Semaphore> starts = ConcurrentHashMap.newKeySet();
 
     /**
-     * Makes an executor.
+     * Creates an executor.
      *
-     * @param node what tasks may learn of the node
-     * @param filesDirectory a folder for the secrets and configs of tasks alone, in memory if possible
+     * @param node the node properties for task templates
+     * @param filesDirectory a dedicated directory for the tasks' secrets and configs, preferably on a tmpfs
      */
     public EngineExecutor(Engine engine, Supplier<TaskNode> node, Path filesDirectory) {
         this(
@@ -116,7 +116,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 filesDirectory);
     }
 
-    /** What Docker does: the newest image of that name, but a digest that is here is what it is. */
+    /** Follows Docker's pull policy: a tag is always pulled, and a digest only if it is not present locally. */
     private static TaskImages pull(Engine engine) {
         boolean offline = "1".equals(System.getenv("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"));
         return (image, auth) -> {
@@ -313,8 +313,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     /**
-     * Stops every container of the engine, task or not, because the host shuts down. All tasks leave load balancing
-     * before the first gets its signal, as the requests that one is finishing may need another.
+     * Stops all containers, including standalone ones, for a host shutdown. All tasks leave load balancing before the
+     * first is signalled, because one task's in-flight requests may depend on another task.
      */
     public void stopForShutdown() throws InterruptedException {
         Containers all = containers();
@@ -383,10 +383,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return container != null && container.record().getState().getStatus() != ContainerStatus.CREATED;
     }
 
-    /**
-     * Returns the container of a task once it has started; waits until the thread is interrupted for one that never
-     * does.
-     */
+    /** Waits for a task's container to start, and returns it. There is no timeout; interrupt the thread to cancel. */
     Container awaitStart(String taskId) throws InterruptedException {
         Semaphore news = new Semaphore(0);
         starts.add(news);
@@ -404,7 +401,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         }
     }
 
-    /** Runs something whenever a container changes, until {@link #unwatch}. */
+    /** Calls the watcher at each event of a container, until {@link #unwatch}. */
     void watch(String containerId, Runnable watcher) {
         watchers.merge(
                 containerId,

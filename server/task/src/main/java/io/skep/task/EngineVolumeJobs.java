@@ -26,10 +26,10 @@ final class EngineVolumeJobs {
     private final ResticDirectories directories;
     private final BackupPauses pauses;
 
-    /** Backups with slow dump commands overlap, and a small host has the memory for one restic. */
+    /** Serializes uploads: backups with slow dump commands overlap, and a small host has memory for only one restic. */
     private final Lock uploads = new ReentrantLock(true);
 
-    /** Also ends the pauses that a killed daemon left, without waiting for a manager. */
+    /** Also unpauses the containers that a killed daemon left paused, without waiting for a manager. */
     EngineVolumeJobs(
             Supplier<Containers> containers,
             Supplier<Volumes> volumes,

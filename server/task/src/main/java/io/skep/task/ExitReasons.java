@@ -5,7 +5,7 @@ import io.skep.common.TaskErrors;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.HealthProbe;
 
-/** Words why a task's container ended, for the task's error. */
+/** Formats the reason for a container's exit, for the task's error. */
 final class ExitReasons {
     /** The error is replicated, and kept in the task history. */
     private static final int OUTPUT_LENGTH_MAX = 200;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class KeptVolumes {
     private KeptVolumes() {}
 
-    /** Takes over the anonymous volumes of the slot's latest container on this node, which may be the task's own. */
+    /** Adopts the anonymous volumes of the slot's latest container on this node, which may be the task's own. */
     static void takeOver(Task task, Containers containers, Volumes volumes) throws IOException {
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
             if (!mount.getVolumeOptions().containsLabels(MountLabels.KEPT_ANONYMOUS)
@@ -47,7 +47,7 @@ final class KeptVolumes {
         }
     }
 
-    /** After a release, a move or a restore, what an old container has is out of date. */
+    /** After a release, a move or a restore, the data in an old container's volume is stale. */
     private static boolean isFirstGeneration(Task task, Mount mount) {
         return task.getVolumeClaimsList().stream()
                 .noneMatch(claim -> claim.getName().equals(mount.getSource()) && claim.getGeneration() != 1);

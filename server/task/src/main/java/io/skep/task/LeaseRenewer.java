@@ -108,7 +108,7 @@ final class LeaseRenewer implements AutoCloseable {
     List<String> renew(Map<String, WriterFence> byTask) throws IOException {
         requests.lock();
         try {
-            // Before the request, so that no delay on the way can lengthen the lease.
+            // Computed before the request, so that network delay cannot lengthen the lease.
             long end = WriterFence.uptimeSeconds() + SharedVolumeTerms.LEASE.toSeconds();
             List<String> granted = VolumeLeasesGrpc.newBlockingStub(connect().channel())
                     .withDeadlineAfter(TIMEOUT)

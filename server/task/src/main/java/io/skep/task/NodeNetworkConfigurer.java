@@ -51,7 +51,7 @@ final class NodeNetworkConfigurer {
         this.attachments = places;
     }
 
-    /** Applies what managers said last again, with these addresses. */
+    /** Sets the node's addresses, and applies the latest network configuration again. */
     void setAddresses(NodeAddresses next) {
         addresses = next;
         ClusterNetworkConfig received = last;
@@ -61,20 +61,20 @@ final class NodeNetworkConfigurer {
         }
     }
 
-    /** The node is part of no swarm any more. */
+    /** Discards the configuration, because the node has left the swarm. */
     void leave() {
         addresses = null;
         last = null;
     }
 
-    /** Hands it on without waiting. */
+    /** Applies a new configuration in the background. */
     void update(ClusterNetworkConfig networking) {
         last = networking;
         newest.set(networking);
         Thread.ofVirtual().name("networks-of-swarm").start(this::apply);
     }
 
-    /** Returns when the engine's networks know what was told before. */
+    /** Applies the pending configuration, if any, and waits for an update that is in progress. */
     void apply() {
         lock.lock();
         try {
@@ -123,7 +123,7 @@ final class NodeNetworkConfigurer {
         return byNetwork;
     }
 
-    /** Tries again later, with what managers have said by then. */
+    /** Retries after a delay, with the configuration that is the latest by then. */
     private void retryLater(ClusterNetworkConfig failed) {
         newest.compareAndSet(null, failed);
         Thread.ofVirtual().name("networks-of-swarm").start(() -> {

@@ -16,7 +16,7 @@ import java.util.Objects;
 
 /** A byte stream to the other node of a move, through a manager. For use by one thread. */
 final class RelayConnection implements AutoCloseable {
-    /** How much may wait for the socket, so that the next block is read and hashed while this one is encrypted. */
+    /** The size of the send queue, which lets the next block be read and hashed while this one is encrypted. */
     private static final int QUEUED_BYTES_MAX = 1 << 20;
 
     /** A failure of the connection, as opposed to one of the copy. */

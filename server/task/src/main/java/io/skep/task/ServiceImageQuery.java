@@ -24,7 +24,7 @@ final class ServiceImageQuery {
     /**
      * Sends the query.
      *
-     * @param tasks of this node, for their registry credentials
+     * @param tasks this node's tasks, which supply the registry credentials
      */
     static ServiceImages run(ManagerConnector managers, List<Task> tasks) throws IOException {
         Map<String, String> registryAuths = new HashMap<>();

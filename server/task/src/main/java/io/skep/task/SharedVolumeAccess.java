@@ -61,9 +61,9 @@ final class SharedVolumeAccess implements AutoCloseable {
     }
 
     /**
-     * Makes a task the writer of its shared volumes. Repeated until it succeeds.
+     * Makes a task the writer of its shared volumes. The caller retries until it succeeds.
      *
-     * @throws TaskFailure a waiting one, while another task may still be writing
+     * @throws TaskFailure of the waiting kind, while another task may still be writing
      */
     void acquire(Task task) throws TaskFailure {
         List<VolumeClaim> written =
@@ -81,7 +81,7 @@ final class SharedVolumeAccess implements AutoCloseable {
             for (VolumeClaim claim : written) {
                 fence.lock(claim.getName(), claim.getData() == VolumeRecord.Data.ESTABLISHED);
             }
-            // Again, as this proves that the writers that the locks have found are all of earlier generations.
+            // Renewing after locking proves that all writers found while locking belong to earlier generations.
             requireLease(id, fence);
             String previous = fence.unconfirmedWriter();
             long now = System.nanoTime();

@@ -24,10 +24,10 @@ final class TaskAnnouncement {
     private TaskAnnouncement() {}
 
     /**
-     * Makes what is to be told.
+     * Builds the announcement.
      *
-     * @param names that lead to the task's container alone
-     * @param outside address of the container on its node, for published ports
+     * @param names the DNS names that resolve to this task's container only
+     * @param outside the container's node-local address, for published ports
      */
     static EndpointAnnouncement of(
             Task task, NetworkAttachment attachment, Set<String> names, @Nullable InetAddress outside) {

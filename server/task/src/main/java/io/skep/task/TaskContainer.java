@@ -59,7 +59,7 @@ record TaskContainer(String name, CreateContainer create) {
     private static final long NANOS_PER_CPU = 1_000_000_000;
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final Set<String> PREDEFINED_NETWORKS = Set.of("bridge", "host", "none");
-    /** What nodes tell managers that their tasks may ask for, as Docker names it. */
+    /** The network drivers that this node reports to the managers, by Docker's names. */
     static final List<String> NETWORK_DRIVERS = List.of("bridge", "host", "ipvlan", "macvlan", "null", "overlay");
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -140,7 +140,7 @@ record TaskContainer(String name, CreateContainer create) {
                             each.getDiscreteResourceSpec().getKind(),
                             Long.toString(each.getDiscreteResourceSpec().getValue()));
                 case RESOURCE_NOT_SET -> {
-                    // It claims nothing.
+                    // No resource is set.
                 }
             }
         }
@@ -172,7 +172,7 @@ record TaskContainer(String name, CreateContainer create) {
         }
         switch (spec.getIsolation()) {
             case ISOLATION_DEFAULT -> {
-                // The only one Linux has.
+                // Linux supports only the default isolation.
             }
             case ISOLATION_PROCESS, ISOLATION_HYPERV, UNRECOGNIZED ->
                 throw EngineException.invalid("invalid isolation \""
@@ -303,7 +303,7 @@ record TaskContainer(String name, CreateContainer create) {
         }
     }
 
-    /** Returns the network that the container is in first. */
+    /** Returns the container's primary network. */
     private static String networkMode(Task task) {
         return task.getNetworksList().isEmpty()
                 ? LocalNetwork.BRIDGE
@@ -424,7 +424,7 @@ record TaskContainer(String name, CreateContainer create) {
         return options.build();
     }
 
-    /** The options travel as JSON: a list of lists of one or two words. */
+    /** Parses tmpfs options, which are encoded as a JSON array of [name] or [name, value] arrays. */
     private static List<StringList> tmpfsOptions(String json) {
         List<StringList> options = new ArrayList<>();
         if (json.isEmpty()) {

@@ -53,12 +53,12 @@ final class TaskFiles {
     private Map<String, Secret> secrets = Map.of();
     private Map<String, Config> configs = Map.of();
 
-    /** @param folder for them alone */
+    /** @param directory used only for these files */
     TaskFiles(Path directory) {
         this.directory = directory;
     }
 
-    /** Takes note of what there is from now on. */
+    /** Replaces the secrets and configs that are available to tasks. */
     synchronized void provide(List<Secret> newSecrets, List<Config> newConfigs) {
         Map<String, Secret> secretsById = new HashMap<>();
         newSecrets.forEach(each -> secretsById.put(each.getId(), each));
@@ -69,9 +69,9 @@ final class TaskFiles {
     }
 
     /**
-     * Writes the files of a task, unless they are there, and returns how its container gets them.
+     * Writes a task's missing files, and returns the mounts for its container.
      *
-     * @throws EngineException when one of them cannot be made as the service wants it
+     * @throws EngineException if a file cannot be created as the spec requires
      */
     synchronized List<Mount> write(Task task, TaskNode node) throws IOException {
         ContainerSpec spec = task.getSpec().getContainer();
@@ -94,7 +94,7 @@ final class TaskFiles {
         }
         for (ConfigReference reference : spec.getConfigsList()) {
             if (!reference.hasFile()) {
-                // It is for a credential spec, which only Windows knows.
+                // A config without a file target is a credential spec, which only Windows supports.
                 continue;
             }
             FileTarget target = reference.getFile();
@@ -154,7 +154,7 @@ final class TaskFiles {
         }
         int uid = number(target.getUid(), "uid", target);
         int gid = number(target.getGid(), "gid", target);
-        // A file under its own name is whole: a container may have it mounted already.
+        // Write to a temporary file and rename it: an existing file counts as complete, and may already be mounted.
         Path written = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(written);
         Files.createFile(written, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
@@ -179,7 +179,7 @@ final class TaskFiles {
         }
     }
 
-    /** Takes away the files of a task. */
+    /** Removes a task's files. */
     synchronized void remove(String taskId) throws IOException {
         Path own = directory.resolve(taskId);
         if (!Files.isDirectory(own)) {

@@ -4,11 +4,11 @@ package io.skep.task;
 @FunctionalInterface
 interface TaskImages {
     /**
-     * Gets an image, in the newest state that its registry has.
+     * Pulls the latest version of an image.
      *
      * @param image a name with a tag or a digest
-     * @param registryAuth what the registry asks for, as base64url of Docker's JSON; or empty
-     * @throws EngineException when it cannot be had; one that is here already may do
+     * @param registryAuth the registry credentials, as base64url of Docker's JSON; or empty
+     * @throws EngineException if the pull fails; the caller may fall back to a local copy
      */
     void pull(String image, String registryAuth) throws InterruptedException;
 }

@@ -36,7 +36,7 @@ final class TaskLogStreamer {
         this.sink = sink;
     }
 
-    /** Begins; the returned object ends it. */
+    /** Starts streaming, and returns the action that stops it. */
     Runnable start() {
         return Thread.ofVirtual().name("task-log-" + task.getId()).start(this::run)::interrupt;
     }
@@ -52,7 +52,7 @@ final class TaskLogStreamer {
                 container.log().read(logOptions(isNew ? 0 : options.getTail()), this::forward);
             }
         } catch (InterruptedException e) {
-            // Nobody reads any more.
+            // The subscription was cancelled.
         } catch (IOException | UnsupportedOperationException | EngineException e) {
             LOG.info("failed to read task log: task.id={}: {}", task.getId(), e.getMessage());
         } finally {
@@ -70,7 +70,7 @@ final class TaskLogStreamer {
                 streams.isEmpty() || streams.contains(LogStream.LOG_STREAM_STDOUT),
                 streams.isEmpty() || streams.contains(LogStream.LOG_STREAM_STDERR),
                 options.getFollow(),
-                // Lines from the end are counted down from -1, which is none of them.
+                // The protocol encodes "the last N lines" as -N-1, so -1 means no lines.
                 tail < 0 ? -tail - 1 : -1,
                 since,
                 null);

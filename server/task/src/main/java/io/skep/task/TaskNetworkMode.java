@@ -96,7 +96,7 @@ final class TaskNetworkMode {
         return isCompanion(task) && !completed && !isRunning(provider);
     }
 
-    /** Returns the end of a companion that {@link #isLost}. It uses no restart attempt. */
+    /** Returns the failure for a companion that {@link #isLost}. It does not count as a restart attempt. */
     static TaskFailure lost(Task task) {
         return TaskFailure.shutDown(
                 "stopped with service " + options(task).getNetworkService() + ", whose network namespace it joined");

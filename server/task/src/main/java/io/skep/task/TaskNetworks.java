@@ -56,7 +56,7 @@ final class TaskNetworks {
     private final Supplier<Networks> networks;
     private final Supplier<Containers> containers;
 
-    /** Held until a container is there, so that the end of another does not take its network away. */
+    /** Held while a container is created, so that the removal of another task cannot remove its network. */
     private final ReentrantLock lock = new ReentrantLock();
 
     /** The latest version of each task, by id. An operation that is under way may have an older one. */
@@ -70,23 +70,22 @@ final class TaskNetworks {
         this.containers = containers;
     }
 
-    /** Whether a network was there on all nodes before anybody made one, such as host. */
+    /** Whether a network is predefined on every node, such as host. */
     static boolean isPredefined(Network network) {
         return "true".equals(network.getSpec().getAnnotations().getLabelsMap().get(PREDEFINED));
     }
 
-    /** Whether each node makes a network for itself, in a way that this engine knows. */
+    /** Whether a network uses a supported node-local driver, so that each node creates its own instance. */
     static boolean isNodeLocal(Network network) {
         String driver = network.getSpec().getDriverConfig().getName();
         return !isPredefined(network) && (driver.equals(LocalNetwork.BRIDGE) || LocalNetwork.usesSubInterfaces(driver));
     }
 
-    /** Whether a network reaches over all nodes that need it. */
     static boolean isOverlay(Network network) {
         return !isPredefined(network) && network.getDriverState().getName().equals(OVERLAY);
     }
 
-    /** Whether the containers of all nodes know each other by name in a network. */
+    /** Whether container names in this network resolve across nodes. */
     private static boolean hasServiceDiscovery(Network network) {
         return isOverlay(network)
                 || (isNodeLocal(network)
@@ -101,7 +100,7 @@ final class TaskNetworks {
                 .toList();
     }
 
-    /** Makes sure that the networks of a task are known, also if the last container in one has just gone. */
+    /** Creates a task's missing networks; one may just have been removed with its last container. */
     void ensure(Task task) {
         swarmNetworks(task).forEach(this::ensure);
     }
@@ -114,7 +113,7 @@ final class TaskNetworks {
         }
     }
 
-    /** Makes the container of a task, and before it the networks that it needs. */
+    /** Creates a task's networks, and then its container. */
     Container create(Task task, Supplier<Container> create) {
         for (PortConfig port : task.getEndpoint().getPortsList()) {
             Networks.requireProtocol(port.getProtocol().name().toLowerCase(Locale.ROOT), port.getTargetPort());
@@ -247,8 +246,8 @@ final class TaskNetworks {
     }
 
     /**
-     * Lets nobody find a task any more that is about to stop, and waits until nothing new comes to it and what it has
-     * in hand is done.
+     * Removes a stopping task from DNS and load balancing, and waits for the other nodes to acknowledge that and for
+     * its connections to drain.
      */
     void withdraw(Task task, Container container) throws InterruptedException {
         List<CompletableFuture<Void>> acknowledgements = new ArrayList<>();
@@ -279,7 +278,7 @@ final class TaskNetworks {
     }
 
     /**
-     * Removes the networks of a task whose container is gone, and earlier ones of their names, unless others need them.
+     * Removes the unused networks of a task whose container was removed, including earlier networks of the same names.
      */
     void release(Task task) {
         Networks local = networks.get();
@@ -313,17 +312,20 @@ final class TaskNetworks {
         }
     }
 
-    /** By its id: another one may have been made under its name before the last container had left it. */
+    /**
+     * Compares IDs, because a network may have been recreated under the same name while containers still used the old
+     * one.
+     */
     private static boolean needs(ContainerRecord container, NetworkRecord network) {
         EndpointSettings endpoint = container.getEndpointsMap().get(network.getName());
         return endpoint != null
                 && (endpoint.getNetworkId().isEmpty() || endpoint.getNetworkId().equals(network.getId()))
-                // Others get their place in an overlay network, and the network, whenever they start.
+                // Standalone containers attach to an overlay network, and recreate it, each time they start.
                 && (!network.getDriver().equals(OVERLAY)
                         || container.getConfig().containsLabels(TaskContainer.LABEL_TASK));
     }
 
-    /** Removes all that there are, after the last container of a task. */
+    /** Removes all swarm networks. Call it after the last task container has been removed. */
     void removeAll() throws IOException {
         networks.get().cluster().leaveCluster();
         for (NetworkRecord network : networks.get().all()) {

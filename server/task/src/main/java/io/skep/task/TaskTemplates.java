@@ -32,22 +32,22 @@ final class TaskTemplates {
         return task.getServiceAnnotations().getName() + "." + slot(task) + "." + task.getId();
     }
 
-    /** A task of a global service has no slot: its node stands for it. */
+    /** A task of a global service has no slot, and uses its node ID instead. */
     private static String slot(Task task) {
         return task.getSlot() == 0 ? task.getNodeId() : Long.toUnsignedString(task.getSlot());
     }
 
     /**
-     * Returns a text with its placeholders filled in.
+     * Expands the templates in a text.
      *
-     * @param what names the text in failures
-     * @throws EngineException INVALID when it has a placeholder that cannot be filled in
+     * @param what names the text in errors
+     * @throws EngineException INVALID if a template cannot be expanded
      */
     String expand(String what, String text) {
         return expand(what, text, Map.of());
     }
 
-    /** @param calls functions that the text may call */
+    /** @param calls the functions available to the template */
     String expand(String what, String text, Map<String, Template.TemplateFunction> calls) {
         try {
             return values.expand(what, text, calls);
@@ -56,7 +56,7 @@ final class TaskTemplates {
         }
     }
 
-    /** Returns variables with the placeholders of their values filled in. */
+    /** Expands the templates in the value of a NAME=VALUE environment variable. */
     String expandVariable(String variable) {
         int equals = variable.indexOf('=');
         return equals < 0

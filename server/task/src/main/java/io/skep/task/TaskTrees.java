@@ -98,7 +98,7 @@ final class TaskTrees {
         }
     }
 
-    /** Moves what a container that has exited wrote in its views to the volumes, for the tasks that follow it. */
+    /** Moves the files that an exited container wrote in its version views into the volumes, for later tasks. */
     void afterExit(Container container) throws IOException {
         for (MountPoint point : container.record().getMountsList()) {
             Shipment shipment = shipment(container.record(), point, false);
@@ -156,7 +156,7 @@ final class TaskTrees {
             work.get();
         } catch (InterruptedException e) {
             thread.interrupt();
-            // The volume may be removed next.
+            // Wait for the writing thread, because the volume may be removed next.
             thread.join();
             throw e;
         } catch (ExecutionException e) {

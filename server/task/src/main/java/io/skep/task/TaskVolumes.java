@@ -48,7 +48,10 @@ final class TaskVolumes {
         return writers.admit(container.record());
     }
 
-    /** Returns the first few volumes whose data ends with a container. Only its node knows those of the image. */
+    /**
+     * Returns the first few writable anonymous volumes, whose data is lost with the container. Only the node knows the
+     * volumes that the image declares.
+     */
     static List<AnonymousVolume> anonymous(ContainerRecord container) {
         return container.getMountsList().stream()
                 .filter(mount -> mount.getType().equals("volume") && mount.getAnonymous() && mount.getWritable())
@@ -105,8 +108,8 @@ final class TaskVolumes {
     }
 
     /**
-     * Exchanges a volume's data with a directory, unless a task has marked the volume since it had this generation.
-     * Tasks do that before they start.
+     * Swaps a volume's data with a directory, unless its generation differs from the expected one. A task updates the
+     * generation before it starts.
      */
     synchronized void exchangeData(Volume volume, @Nullable VolumeGeneration expected, Path other) throws IOException {
         if (!Objects.equals(expected, VolumeGeneration.of(volume))) {

@@ -22,7 +22,7 @@ final class VolumeJobWorker implements VolumeWorker {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private String snapshot = "";
 
-    /** The work itself. */
+    /** A backup or a restore. */
     interface Job {
         /** Returns the ID of the snapshot that it created or restored. */
         String run(VolumeOperation operation, Restic restic, TaskStopper tasks)
@@ -33,7 +33,7 @@ final class VolumeJobWorker implements VolumeWorker {
     interface TaskStopper {
         void stop() throws InterruptedException;
 
-        /** Asks the leader whether the job, and so the stop, still lasts. */
+        /** Confirms with the leader that the job is still active, and so that the tasks are still stopped. */
         void requireStopped() throws IOException, InterruptedException;
     }
 

@@ -67,7 +67,7 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
         if (!VolumeGeneration.appliesTo(existing)) {
             throw new IOException("its volume " + name + " has a driver or a device; remove that volume first");
         }
-        // After a restart this may be a second run, whose job ends at any time with the first one's report.
+        // After a restart this may be a second run, and the first run's report can complete the job at any time.
         VolumeGeneration generation = VolumeGeneration.of(existing);
         tasks.requireStopped();
         String keptName =
@@ -131,7 +131,7 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
         }
     }
 
-    /** The first check spares the tasks a restart that would be of no use. */
+    /** Stops the tasks. Checks for standalone containers first, to avoid a useless task restart. */
     private void stop(VolumeJobWorker.TaskStopper tasks, String name) throws IOException, InterruptedException {
         requireNone(users.get().running(name, _ -> true).stream()
                 .filter(container -> !VolumeUsers.isTask(container))

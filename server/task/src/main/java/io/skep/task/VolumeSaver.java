@@ -216,9 +216,9 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     }
 
     /**
-     * Gives the files that were written since the first pass began a new ctime, so that restic reads them again. A
-     * write through a memory mapping updates the timestamps only if its page was clean, which the syncs ensure for the
-     * first one after them.
+     * Updates the ctime of files written since the first pass started, so that restic reads them again. A write through
+     * a memory mapping updates the timestamps only if its page was clean; syncing ensures that the next such write
+     * does.
      */
     private static void markChangedFiles(Path data, Instant since) throws IOException {
         sync(data);

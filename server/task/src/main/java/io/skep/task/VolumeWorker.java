@@ -17,7 +17,10 @@ interface VolumeWorker extends AutoCloseable {
         return "";
     }
 
-    /** Releases its connections. Called after the outcome is reported, so that it arrives before a peer's complaint. */
+    /**
+     * Closes its connections. Called after the outcome is reported, so that the managers get it before the peer's
+     * connection error.
+     */
     @Override
     default void close() {}
 }

@@ -43,7 +43,7 @@ final class WriterAdmission {
     /**
      * Admits a container that is about to start.
      *
-     * @throws TaskFailure a waiting one, which names the other writer
+     * @throws TaskFailure of the waiting kind, which names the other writer
      */
     Permit admit(ContainerRecord container) throws TaskFailure {
         List<MountPoint> written = written(container);

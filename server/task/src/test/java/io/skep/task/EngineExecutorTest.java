@@ -178,7 +178,7 @@ final class EngineExecutorTest {
                 .setStatus(TaskStatus.newBuilder().setState(TaskState.ASSIGNED));
     }
 
-    /** Takes statuses up to the one of that state, and returns them. */
+    /** Consumes status updates until one has the given state, and returns them. */
     private List<TaskStatus> until(TaskState state) throws InterruptedException {
         List<TaskStatus> seen = new ArrayList<>();
         do {

@@ -51,7 +51,7 @@ public final class ClusterRegistryClient implements RemoteRegistry, AutoCloseabl
         settings = now;
     }
 
-    /** Asks for the settings, where no session brings them. */
+    /** Queries the registry settings, for a daemon that has no agent session to deliver them. */
     public void refresh() throws IOException, InterruptedException {
         updateSettings(readSettings(call(settingsRequest())));
     }

@@ -31,10 +31,10 @@ import org.slf4j.LoggerFactory;
 public final class PullThroughCache {
     private static final Logger LOG = LoggerFactory.getLogger(PullThroughCache.class);
 
-    /** For the answer from outside, where there is a copy. */
+    /** The timeout of the upstream request if the image is cached. */
     private static final Duration REVALIDATION_TIMEOUT = Duration.ofSeconds(3);
 
-    /** For the answer where there is none, and again for the layers; clients of engines wait a minute. */
+    /** The timeout for an uncached manifest, and separately for its layers. Engines wait one minute for a response. */
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(25);
 
     private final Supplier<ClusterAccess> cluster;
@@ -46,21 +46,24 @@ public final class PullThroughCache {
         this.storage = storage;
     }
 
-    /** Returns the registry outside that a repository holds copies from. Names have no colon, so a port follows "_". */
+    /**
+     * Returns the upstream registry that a repository caches. Repository names cannot contain ":", so a port follows
+     * "_".
+     */
     public static Optional<String> origin(ClusterState state, String repository) {
         return RegistryTable.settings(state).getPullThroughList().stream()
                 .filter(host -> repository.startsWith(host.replace(':', '_') + "/"))
                 .findFirst();
     }
 
-    /** Returns the repository outside that one of the cluster stands for. */
+    /** Returns the upstream repository that a cluster repository caches. */
     public Optional<Repository> upstream(ClusterState state, String repository) {
         return origin(state, repository)
                 .map(host -> Reference.parse(host + repository.substring(host.length())))
                 .map(name -> storage.get().upstream(name));
     }
 
-    /** Returns a manifest from outside, and keeps it; nothing when the registry is to answer by what it has. */
+    /** Fetches and caches an upstream manifest. Returns empty if the registry should respond from its own storage. */
     public Optional<Repository.RawManifest> manifest(ClusterState state, String repository, String reference)
             throws InterruptedException {
         RegistryImage copy = state.registryImages().get(RegistryNames.of(repository, reference));
@@ -75,7 +78,7 @@ public final class PullThroughCache {
                 .filter(manifest -> copy == null
                         || !copy.getDigest().equals(manifest.descriptor().digest()));
         if (fresh.isPresent()) {
-            // What takes longer goes on, and the client gets the layers from outside meanwhile.
+            // After the timeout, caching continues in the background while the client gets the layers from upstream.
             var _ = Thread.ofVirtual()
                     .name("pull-through")
                     .start(() -> cache(repository, reference, upstream.get(), fresh.get()))
@@ -100,7 +103,7 @@ public final class PullThroughCache {
                             && refused.kind() == RegistryException.Kind.NOT_FOUND)) {
                 return Optional.empty();
             }
-            // Clients try again after a failure of the server, and do not show its reason.
+            // Not a server error, because clients retry those and do not show the reason.
             throw EngineException.notFound("pull-through cache: "
                     + upstream.name().repository() + " is not cached and the upstream request failed: "
                     + (cause == null ? "timed out" : cause.getMessage()));

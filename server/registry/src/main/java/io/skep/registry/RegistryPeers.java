@@ -51,7 +51,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    /** Returns the managers that keep images, but for this one. */
+    /** Returns the node IDs of the other managers that store images. */
     private List<String> others(ClusterAccess cluster) {
         String own = ownNodeId.get();
         ClusterState state = cluster.localState();
@@ -93,7 +93,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
         return node != null && node.getStatus().getState() == NodeStatus.State.READY && NodeCapabilities.isSkep(node);
     }
 
-    /** One request to a manager, whose answer has begun. */
+    /** Sends a request without a body to a manager, and returns the response stream. */
     private static NodeCallStream<NodeRequest, NodeAnswer> call(
             ClusterAccess cluster, String nodeId, String method, String uri) throws IOException, InterruptedException {
         BlockingClientCall<NodeRequest, NodeAnswer> call = cluster.callNode(NodeRequest.newBuilder()
@@ -181,9 +181,9 @@ public final class RegistryPeers implements RegistryStore.Peers {
     }
 
     /**
-     * Lets all other managers fetch a manifest with its parts, and waits for the first that has it.
+     * Requests all other managers to fetch a manifest and its blobs, and waits for the first to finish.
      *
-     * @return whether one has it by now; the others go on
+     * @return whether one finished within the timeout; the others continue in the background
      */
     public boolean replicate(String repository, String digest, Duration timeout) throws InterruptedException {
         ClusterAccess cluster = localManager.get();

@@ -23,7 +23,7 @@ public interface RegistryPermissions {
 
     RegistryPermissions ALL = (_, _) -> Optional.empty();
 
-    /** Returns why the client may not read a repository, or change it. */
+    /** Returns the reason for denying the read or write, or empty if it is allowed. */
     Optional<String> denialReason(String repository, boolean change);
 
     default boolean mayRead(String repository) {
@@ -43,7 +43,7 @@ public interface RegistryPermissions {
 
     /** A worker may only pull the repositories of its tasks: pushing would let it control what runs on managers. */
     static RegistryPermissions ofNode(Supplier<ClusterState> newest, String nodeId) {
-        // Once for a request, also one for the catalog.
+        // Read the state once per request, even for a catalog request that checks many repositories.
         AtomicReference<@Nullable ClusterState> read = new AtomicReference<>();
         return (repository, change) -> {
             ClusterState state = Objects.requireNonNullElseGet(read.get(), newest);

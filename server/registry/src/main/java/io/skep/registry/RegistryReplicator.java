@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class RegistryReplicator {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryReplicator.class);
 
-    /** What was sent and has no name yet is about to get one. */
+    /** The grace period for uploaded content that the cluster state does not refer to yet. */
     private static final Duration UNREFERENCED_AGE_MAX = Duration.ofHours(1);
 
     private static final Duration RETRY = Duration.ofSeconds(20);
@@ -41,7 +41,7 @@ public final class RegistryReplicator {
         this.peers = peers;
     }
 
-    /** Looks whether there is something to do; returns at once, as it is asked often. */
+    /** Starts replication in the background if it is needed. Called often, so it does not block. */
     public void reconcile(@Nullable ClusterAccess cluster) {
         if (cluster == null) {
             return;

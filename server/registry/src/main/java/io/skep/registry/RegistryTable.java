@@ -27,7 +27,7 @@ public final class RegistryTable {
                 .sum();
     }
 
-    /** Enters a manifest under its digest, and under the reference if that is a tag. */
+    /** Records a manifest under its digest, and under the reference if that is a tag. */
     public static RegistryImage put(
             ClusterAccess cluster,
             String repository,

@@ -8,16 +8,16 @@ import java.io.IOException;
 
 /** The interface through which a node without registry storage reaches a manager that has it. */
 public interface RemoteRegistry {
-    /** Where such a manager says how the registry is set up; others refuse. */
+    /** The path of the registry settings. A manager without registry storage rejects the request. */
     String SETTINGS = "/settings";
 
-    /** Returns how the registry is set up, as last heard; does not wait. */
+    /** Returns the registry settings last received. Does not block. */
     Registry settings();
 
     /**
-     * Begins a request.
+     * Starts a request.
      *
-     * @throws IOException when no manager takes it
+     * @throws IOException if no manager accepts it
      */
     BlockingClientCall<NodeRequest, NodeAnswer> call(NodeRequest head) throws IOException, InterruptedException;
 }

@@ -54,7 +54,7 @@ public final class FileTreeReplicator {
         }
         if (isSweepDue()) {
             try {
-                // Nothing is deleted on the word of a stale state. Only this step reads all tasks.
+                // Use a consistent read, so that stale state never causes a deletion. Only this step reads all tasks.
                 wanted = StackFileTree.of(cluster.read());
                 complete.clear();
                 retain(wanted);

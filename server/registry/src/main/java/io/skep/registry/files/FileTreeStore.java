@@ -45,7 +45,7 @@ public final class FileTreeStore {
     /** How long unreferenced content stays. Between an upload and its use, a deploy may build and run migrations. */
     static final Duration RETENTION = Duration.ofHours(3);
 
-    /** The Raft log is on the same disk. */
+    /** The disk space reserved for the Raft log, which is on the same disk. */
     private static final long FREE_BYTES_MIN = 256L << 20;
 
     private static final int BUFFER_BYTES = 64 << 10;
@@ -178,7 +178,7 @@ public final class FileTreeStore {
         }
     }
 
-    /** Deletes what is not among the given trees and has not been used for {@link #RETENTION}. */
+    /** Deletes the content that the given trees do not refer to and that has been unused for {@link #RETENTION}. */
     void retain(Set<StackFileTree> referenced) throws IOException {
         for (StackFileTree tree : referenced) {
             var _ = useIndex(tree);
@@ -288,7 +288,7 @@ public final class FileTreeStore {
         lock.lock();
         try {
             Instant now = clock.instant();
-            // Not at every use, to spare SD cards.
+            // Update the timestamp only occasionally, to reduce wear on SD cards.
             if (Files.getLastModifiedTime(file).toInstant().isBefore(now.minus(RETENTION.dividedBy(6)))) {
                 Files.setLastModifiedTime(file, FileTime.from(now));
             }

@@ -119,7 +119,7 @@ public final class ManagerFileTrees {
         return openIndex(tree);
     }
 
-    /** Opens a part for a node, under the same condition. */
+    /** Opens a part for a node, with the same authorization as {@link #openIndexFor}. */
     public InputStream openPartFor(String nodeId, StackFileTree tree, String part) throws IOException {
         authorize(nodeId, tree);
         fetchIndex(tree);

@@ -136,23 +136,23 @@ public final class Builder {
 
     /** Prepares a build; nothing is done before {@link #build}. */
     public Builder(
-            BuildWorkspace bench,
+            BuildWorkspace workspace,
             BaseImageLoader bases,
             BuildContext context,
             Settings settings,
             BuildProgress progress,
             InstantSource clock) {
-        this.workspace = bench;
+        this.workspace = workspace;
         this.bases = bases;
         this.context = context;
-        this.remote = new RemoteFetcher(bench, context);
+        this.remote = new RemoteFetcher(workspace, context);
         this.settings = settings;
         this.progress = progress;
         this.threads = new StepScheduler<>(this::execute, progress.allowsParallelSteps());
         Instant date = settings.sourceDateEpoch();
         this.clock = date == null ? clock : InstantSource.fixed(date);
         if (date != null) {
-            bench.clampTimestamps(date);
+            workspace.clampTimestamps(date);
         }
     }
 

@@ -76,11 +76,11 @@ public final class EngineImageResolver implements BaseImageResolver {
     }
 
     /** Returns the file system of a resolved image. */
-    public BuildWorkspace.Tree tree(BaseImage image, BuildWorkspace bench) {
+    public BuildWorkspace.Tree tree(BaseImage image, BuildWorkspace workspace) {
         BuildImages.Components parts = byId.get(image.id());
         if (parts == null) {
             throw new IllegalStateException("base image " + image.name() + " has not been resolved");
         }
-        return bench.tree(parts);
+        return workspace.tree(parts);
     }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class RunMounts implements Closeable {
     private final BuildStep.Run step;
     private final BuildWorkspace workspace;
-    private final BuildSecrets logins;
+    private final BuildSecrets secrets;
     private final StepScheduler.StepFunction<Tree> trees;
     private final ContextResolver directories;
     private final HostConfig.Builder host = HostConfig.newBuilder();
@@ -45,13 +45,13 @@ final class RunMounts implements Closeable {
 
     RunMounts(
             BuildStep.Run step,
-            BuildWorkspace bench,
-            BuildSecrets logins,
+            BuildWorkspace workspace,
+            BuildSecrets secrets,
             StepScheduler.StepFunction<Tree> trees,
             ContextResolver directories) {
         this.step = step;
-        this.workspace = bench;
-        this.logins = logins;
+        this.workspace = workspace;
+        this.secrets = secrets;
         this.trees = trees;
         this.directories = directories;
     }
@@ -164,7 +164,7 @@ final class RunMounts implements Closeable {
         }
         Path memory = track(workspace.mountTmpfs()).path();
         for (BuildStep.Secret secret : step.secrets()) {
-            Optional<byte[]> value = logins.secret(secret.id());
+            Optional<byte[]> value = secrets.secret(secret.id());
             if (value.isEmpty() && secret.isRequired()) {
                 throw new BuildException("secret " + secret.id() + ": not found", LineRange.NONE);
             }
@@ -185,7 +185,7 @@ final class RunMounts implements Closeable {
 
     private void bindAgent(BuildStep.SshAgent agent) throws IOException {
         Path socket = workspace.newSocketPath();
-        if (logins.forwardSshAgent(agent.id(), socket).map(this::track).isPresent()) {
+        if (secrets.forwardSshAgent(agent.id(), socket).map(this::track).isPresent()) {
             applyPermissions(socket, agent.permissions());
             bind(socket, agent.target(), false);
         } else if (agent.isRequired()) {

@@ -38,10 +38,10 @@ final class StepScheduler<T> {
         T apply(BuildStep step) throws InterruptedException;
     }
 
-    /** @param sideBySide whether steps may run in parallel */
-    StepScheduler(StepFunction<T> work, boolean sideBySide) {
+    /** @param parallel whether steps may run in parallel */
+    StepScheduler(StepFunction<T> work, boolean parallel) {
         this.work = work;
-        this.parallel = sideBySide;
+        this.parallel = parallel;
     }
 
     /** Starts a background task, which is canceled when the steps have finished. */

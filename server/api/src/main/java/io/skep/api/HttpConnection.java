@@ -96,8 +96,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** The body of the running request while it is being streamed. */
     private @Nullable RequestBodyInput incoming;
 
-    HttpConnection(RequestAuthenticator admission, Map<String, String> commonHeaders) {
-        this.authenticator = admission;
+    HttpConnection(RequestAuthenticator authenticator, Map<String, String> commonHeaders) {
+        this.authenticator = authenticator;
         this.commonHeaders = commonHeaders;
     }
 

@@ -33,8 +33,8 @@ final class ScopedSockets {
         Channel listen(ListenAddress.Scoped address) throws IOException;
     }
 
-    ScopedSockets(Path folder, Opener opener) {
-        this.directory = folder;
+    ScopedSockets(Path directory, Opener opener) {
+        this.directory = directory;
         this.opener = opener;
     }
 

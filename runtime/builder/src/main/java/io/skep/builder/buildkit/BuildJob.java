@@ -108,14 +108,14 @@ final class BuildJob implements Exporters.ClientAccess {
      */
     private record PlatformBuild(String platform, @Nullable BuildPlan plan, List<BuildNodes.BuildNode> nodes) {}
 
-    /** @param boards runs builds for other platforms; null if the caller is another node rather than a user */
+    /** @param remoteBuilds runs builds for other platforms; null if the caller is another node rather than a user */
     BuildJob(
             Engine engine,
-            @Nullable RemoteBuildScheduler boards,
+            @Nullable RemoteBuildScheduler remoteBuilds,
             SolveRequest request,
             CompletableFuture<ClientSession> session) {
         this.engine = engine;
-        this.remoteBuilds = boards;
+        this.remoteBuilds = remoteBuilds;
         this.request = request;
         this.session = session;
     }

@@ -32,9 +32,9 @@ final class BuildJobs {
     private final @Nullable RemoteBuildScheduler remoteBuilds;
     private final Map<String, CompletableFuture<BuildJob>> byReference = new ConcurrentHashMap<>();
 
-    /** @param boards null if the callers are other nodes rather than users */
-    BuildJobs(Engine engine, ClientSessions sessions, @Nullable RemoteBuildScheduler boards) {
-        this.remoteBuilds = boards;
+    /** @param remoteBuilds null if the callers are other nodes rather than users */
+    BuildJobs(Engine engine, ClientSessions sessions, @Nullable RemoteBuildScheduler remoteBuilds) {
+        this.remoteBuilds = remoteBuilds;
         this.engine = engine;
         this.sessions = sessions;
         this.history =

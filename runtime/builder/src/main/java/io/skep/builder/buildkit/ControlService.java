@@ -55,8 +55,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final BuildJobs builds;
     private final @Nullable BuildNodes nodes;
 
-    ControlService(Engine engine, BuildJobs builds, @Nullable BuildNodes boards) {
-        this.nodes = boards;
+    ControlService(Engine engine, BuildJobs builds, @Nullable BuildNodes nodes) {
+        this.nodes = nodes;
         this.engine = engine;
         this.builds = builds;
     }

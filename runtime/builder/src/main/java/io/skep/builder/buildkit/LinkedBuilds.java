@@ -51,8 +51,8 @@ final class LinkedBuilds {
     }
 
     /** Runs the other build's steps and holds its files in this build's workspace. */
-    BaseImage find(String input, String platform, BuildWorkspace bench) throws InterruptedException {
-        Builder.Result built = builds.await(reference(input)).buildForLinked(platform, bench);
+    BaseImage find(String input, String platform, BuildWorkspace workspace) throws InterruptedException {
+        Builder.Result built = builds.await(reference(input)).buildForLinked(platform, workspace);
         String id = Digests.of(OciJson.write(built.config()));
         trees.put(id, built.files());
         return new BaseImage("target " + input.substring(input.indexOf('-') + 1), id, built.config());

@@ -43,9 +43,9 @@ public final class RemoteFetcher {
     private final BuildWorkspace workspace;
     private final BuildSecrets secrets;
 
-    public RemoteFetcher(BuildWorkspace bench, BuildSecrets logins) {
-        this.workspace = bench;
-        this.secrets = logins;
+    public RemoteFetcher(BuildWorkspace workspace, BuildSecrets secrets) {
+        this.workspace = workspace;
+        this.secrets = secrets;
     }
 
     /**

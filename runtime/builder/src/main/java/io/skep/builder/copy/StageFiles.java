@@ -17,8 +17,8 @@ public final class StageFiles implements AutoCloseable {
     private final BuildStep.Copy step;
     private @Nullable MountedRoot mounted;
 
-    public StageFiles(BuildWorkspace bench, BuildWorkspace.Tree tree, BuildStep.Copy step) {
-        this.workspace = bench;
+    public StageFiles(BuildWorkspace workspace, BuildWorkspace.Tree tree, BuildStep.Copy step) {
+        this.workspace = workspace;
         this.tree = tree;
         this.step = step;
     }

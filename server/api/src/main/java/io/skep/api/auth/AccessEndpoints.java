@@ -27,8 +27,8 @@ public final class AccessEndpoints {
     private final ClusterProvider clusterProvider;
     private final AuditLog audit;
 
-    public AccessEndpoints(ClusterProvider gate, AuditLog audit) {
-        this.clusterProvider = gate;
+    public AccessEndpoints(ClusterProvider clusterProvider, AuditLog audit) {
+        this.clusterProvider = clusterProvider;
         this.audit = audit;
     }
 

@@ -27,26 +27,27 @@ public final class EventVisibility implements Predicate<EventMessage> {
 
     @Override
     public boolean test(EventMessage event) {
-        CallerPermissions rights = CallerPermissions.of(node.access(), caller);
-        if (rights.isAdministrator()) {
+        CallerPermissions permissions = CallerPermissions.of(node.access(), caller);
+        if (permissions.isAdministrator()) {
             return true;
         }
         ClusterAccess cluster = node.cluster();
-        return cluster != null && isVisible(event, cluster.localState(), rights);
+        return cluster != null && isVisible(event, cluster.localState(), permissions);
     }
 
-    private static boolean isVisible(EventMessage event, ClusterState state, CallerPermissions rights) {
+    private static boolean isVisible(EventMessage event, ClusterState state, CallerPermissions permissions) {
         return switch (event.type()) {
-            case "service", "secret", "config", EventMessage.TASK -> rights.roleFor(annotations(event)) != Role.NONE;
+            case "service", "secret", "config", EventMessage.TASK ->
+                permissions.roleFor(annotations(event)) != Role.NONE;
             // Local network events would reveal the attached containers.
-            case "network" -> event.scope().equals("swarm") && rights.roleFor(annotations(event)) != Role.NONE;
+            case "network" -> event.scope().equals("swarm") && permissions.roleFor(annotations(event)) != Role.NONE;
             case "node" -> {
                 Node known = state.nodes().get(event.id());
-                yield known != null && rights.roleFor(known) != Role.NONE;
+                yield known != null && permissions.roleFor(known) != Role.NONE;
             }
             case "container" -> {
                 Task task = state.tasks().get(event.attributes().getOrDefault(TASK_LABEL, ""));
-                Role role = task == null ? Role.NONE : rights.roleFor(state, task);
+                Role role = task == null ? Role.NONE : permissions.roleFor(state, task);
                 // Exec events include the command line, which may contain a password.
                 yield role != Role.NONE
                         && (role.getNumber() >= Role.OPERATOR_VALUE

@@ -64,15 +64,15 @@ public final class RequestAuthenticator {
      *
      * @param local the router for the daemon's unix socket
      * @param registry the router for the registry port
-     * @param maker creates the router for any other caller
+     * @param routerFactory creates the router for any other caller
      */
     public RequestAuthenticator(
-            SwarmNode node, AuditLog audit, Router local, Router registry, Function<ApiCaller, Router> maker) {
+            SwarmNode node, AuditLog audit, Router local, Router registry, Function<ApiCaller, Router> routerFactory) {
         this.node = node;
         this.audit = audit;
         this.local = local;
         this.registry = registry;
-        this.routerFactory = maker;
+        this.routerFactory = routerFactory;
     }
 
     public Timings timings() {

@@ -77,11 +77,11 @@ public final class RegistryEndpoints {
     private final PullThroughCache pullThrough;
 
     /** @param seen the caller's view of this node */
-    public RegistryEndpoints(SwarmNode node, SwarmNode seen, EngineProvider engine, RegistryPermissions rights) {
+    public RegistryEndpoints(SwarmNode node, SwarmNode seen, EngineProvider engine, RegistryPermissions permissions) {
         this.clusterProvider = new ClusterProvider(seen);
         this.engine = engine;
         this.peers = node.registryPeers();
-        this.permissions = rights;
+        this.permissions = permissions;
         this.pullThrough = new PullThroughCache(new ClusterProvider(node)::cluster, engine::registry);
     }
 
@@ -168,14 +168,14 @@ public final class RegistryEndpoints {
     }
 
     /** Returns the latest state. Without a quorum it falls back to the local state, which is sufficient for reads. */
-    public static ClusterState latestState(ClusterProvider gate) {
+    public static ClusterState latestState(ClusterProvider clusterProvider) {
         try {
-            return gate.cluster().read();
+            return clusterProvider.cluster().read();
         } catch (CommandException e) {
             if (e.code() != CommandException.Code.UNAVAILABLE) {
                 throw e;
             }
-            return gate.cluster().localState();
+            return clusterProvider.cluster().localState();
         }
     }
 

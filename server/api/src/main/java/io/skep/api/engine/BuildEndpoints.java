@@ -52,10 +52,10 @@ public final class BuildEndpoints {
     /** Created on first use. */
     private @Nullable BuildKitServer buildKit;
 
-    /** @param boards nodes that build for other platforms; null for builds forwarded by a manager */
-    public BuildEndpoints(EngineProvider gate, @Nullable BuildNodes boards) {
-        this.engineProvider = gate;
-        this.buildNodes = boards;
+    /** @param buildNodes nodes that build for other platforms; null for builds forwarded by a manager */
+    public BuildEndpoints(EngineProvider engineProvider, @Nullable BuildNodes buildNodes) {
+        this.engineProvider = engineProvider;
+        this.buildNodes = buildNodes;
     }
 
     public void addTo(Router router) {

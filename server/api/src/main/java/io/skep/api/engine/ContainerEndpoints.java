@@ -49,8 +49,8 @@ public final class ContainerEndpoints {
 
     private final EngineProvider engineProvider;
 
-    public ContainerEndpoints(EngineProvider gate) {
-        this.engineProvider = gate;
+    public ContainerEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

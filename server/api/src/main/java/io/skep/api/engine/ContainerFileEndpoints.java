@@ -23,8 +23,8 @@ public final class ContainerFileEndpoints {
 
     private final EngineProvider engineProvider;
 
-    public ContainerFileEndpoints(EngineProvider gate) {
-        this.engineProvider = gate;
+    public ContainerFileEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

@@ -18,8 +18,8 @@ public final class ContainerList {
 
     private final EngineProvider engineProvider;
 
-    public ContainerList(EngineProvider gate) {
-        this.engineProvider = gate;
+    public ContainerList(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 public final class ExecEndpoints {
     private final EngineProvider engineProvider;
 
-    public ExecEndpoints(EngineProvider gate) {
-        this.engineProvider = gate;
+    public ExecEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

@@ -40,8 +40,8 @@ public final class ImageEndpoints {
 
     private final EngineProvider engineProvider;
 
-    public ImageEndpoints(EngineProvider gate) {
-        this.engineProvider = gate;
+    public ImageEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

@@ -21,8 +21,8 @@ public final class StatsEndpoints {
 
     private final EngineProvider engineProvider;
 
-    public StatsEndpoints(EngineProvider gate) {
-        this.engineProvider = gate;
+    public StatsEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

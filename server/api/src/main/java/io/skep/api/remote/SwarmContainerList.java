@@ -59,8 +59,8 @@ public final class SwarmContainerList {
     private final SwarmNode self;
     private final ContainerList local;
 
-    public SwarmContainerList(ClusterProvider gate, SwarmNode self, EngineProvider engine) {
-        this.clusterProvider = gate;
+    public SwarmContainerList(ClusterProvider clusterProvider, SwarmNode self, EngineProvider engine) {
+        this.clusterProvider = clusterProvider;
         this.self = self;
         this.local = new ContainerList(engine);
     }

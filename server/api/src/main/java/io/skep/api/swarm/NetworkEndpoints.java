@@ -54,9 +54,9 @@ public final class NetworkEndpoints {
     private final ClusterProvider clusterProvider;
     private final EngineProvider engineProvider;
 
-    public NetworkEndpoints(ClusterProvider gate, EngineProvider engineGate) {
-        this.clusterProvider = gate;
-        this.engineProvider = engineGate;
+    public NetworkEndpoints(ClusterProvider clusterProvider, EngineProvider engineProvider) {
+        this.clusterProvider = clusterProvider;
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

@@ -28,8 +28,8 @@ import java.util.Set;
 public final class NodeEndpoints {
     private final ClusterProvider clusterProvider;
 
-    public NodeEndpoints(ClusterProvider gate) {
-        this.clusterProvider = gate;
+    public NodeEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
     }
 
     public void addTo(Router router) {

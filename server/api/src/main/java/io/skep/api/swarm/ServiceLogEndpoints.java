@@ -43,8 +43,8 @@ public final class ServiceLogEndpoints {
 
     private final ClusterProvider clusterProvider;
 
-    public ServiceLogEndpoints(ClusterProvider gate) {
-        this.clusterProvider = gate;
+    public ServiceLogEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
     }
 
     public void addTo(Router router) {

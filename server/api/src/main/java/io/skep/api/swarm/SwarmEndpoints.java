@@ -34,8 +34,8 @@ public final class SwarmEndpoints {
     private final ClusterProvider clusterProvider;
     private final SwarmNode node;
 
-    public SwarmEndpoints(ClusterProvider gate, SwarmNode node) {
-        this.clusterProvider = gate;
+    public SwarmEndpoints(ClusterProvider clusterProvider, SwarmNode node) {
+        this.clusterProvider = clusterProvider;
         this.node = node;
     }
 

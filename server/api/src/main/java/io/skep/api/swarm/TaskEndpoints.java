@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 public final class TaskEndpoints {
     private final ClusterProvider clusterProvider;
 
-    public TaskEndpoints(ClusterProvider gate) {
-        this.clusterProvider = gate;
+    public TaskEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
     }
 
     public void addTo(Router router) {

@@ -37,8 +37,8 @@ public final class EventEndpoints {
     private final Predicate<EventMessage> visible;
 
     /** @param visible whether the caller may see an event */
-    public EventEndpoints(ClusterProvider gate, EventBuffer events, Predicate<EventMessage> visible) {
-        this.clusterProvider = gate;
+    public EventEndpoints(ClusterProvider clusterProvider, EventBuffer events, Predicate<EventMessage> visible) {
+        this.clusterProvider = clusterProvider;
         this.events = events;
         this.visible = visible;
     }

@@ -41,9 +41,9 @@ public final class NetworkCheckEndpoints {
     private final ClusterProvider clusterProvider;
     private final EngineProvider engineProvider;
 
-    public NetworkCheckEndpoints(ClusterProvider gate, EngineProvider engineGate) {
-        this.clusterProvider = gate;
-        this.engineProvider = engineGate;
+    public NetworkCheckEndpoints(ClusterProvider clusterProvider, EngineProvider engineProvider) {
+        this.clusterProvider = clusterProvider;
+        this.engineProvider = engineProvider;
     }
 
     public void addTo(Router router) {

@@ -40,8 +40,8 @@ public final class SystemEndpoints {
     private final EventBuffer events;
     private final EngineProvider engineProvider;
 
-    public SystemEndpoints(EngineInfo engine, SwarmNode node, EventBuffer events, EngineProvider gate) {
-        this.engineProvider = gate;
+    public SystemEndpoints(EngineInfo engine, SwarmNode node, EventBuffer events, EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
         this.events = events;
         this.engine = engine;
         this.node = node;

@@ -37,14 +37,16 @@ public final class WhyEndpoints {
     /**
      * Creates the endpoint.
      *
-     * @param gate provides the unfiltered cluster, because a hidden object can be the cause
-     * @param sight filters a state to the objects that may be shown to the caller
+     * @param clusterProvider provides the unfiltered cluster, because a hidden object can be the cause
+     * @param authorizedView filters a state to the objects that may be shown to the caller
      * @param callerHints adapts a hint to the caller's permissions
      */
     public WhyEndpoints(
-            ClusterProvider gate, UnaryOperator<ClusterState> sight, BiFunction<ClusterState, Hint, Hint> callerHints) {
-        this.clusterProvider = gate;
-        this.authorizedView = sight;
+            ClusterProvider clusterProvider,
+            UnaryOperator<ClusterState> authorizedView,
+            BiFunction<ClusterState, Hint, Hint> callerHints) {
+        this.clusterProvider = clusterProvider;
+        this.authorizedView = authorizedView;
         this.callerHints = callerHints;
     }
 

@@ -110,11 +110,11 @@ public final class Exporters {
      * Parses the requested exporters.
      *
      * @param forNodes whether the caller is another node rather than a user
-     * @param asSeveral whether a single-platform result uses the multi-platform layout
+     * @param forceMultiPlatform whether a single-platform result uses the multi-platform layout
      * @throws EngineException if an exporter or an option is not supported
      */
-    public Exporters(List<Exporter> exporters, boolean forNodes, boolean asSeveral) {
-        this.forceMultiPlatform = asSeveral;
+    public Exporters(List<Exporter> exporters, boolean forNodes, boolean forceMultiPlatform) {
+        this.forceMultiPlatform = forceMultiPlatform;
         for (Exporter each : exporters) {
             String type = each.getType();
             if (!Set.of("moby", "image", "local", "tar", "oci", "docker").contains(type)

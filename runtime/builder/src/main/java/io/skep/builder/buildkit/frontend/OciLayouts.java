@@ -29,9 +29,9 @@ public final class OciLayouts {
 
     private record Found(ClientContentStore store, ClientContentStore.Image image) {}
 
-    public OciLayouts(SessionContext.SessionSupplier client, BuildWorkspace bench) {
+    public OciLayouts(SessionContext.SessionSupplier client, BuildWorkspace workspace) {
         this.client = client;
-        this.workspace = bench;
+        this.workspace = workspace;
     }
 
     /** Resolves a base image in an OCI layout of the client. An empty platform means that of this host. */

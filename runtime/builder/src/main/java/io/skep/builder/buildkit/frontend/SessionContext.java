@@ -67,13 +67,13 @@ public final class SessionContext implements BuildContext, AutoCloseable {
 
     /** @param address the context URL; empty for a client directory */
     public SessionContext(
-            SessionSupplier client, StatusFeed feed, BuildWorkspace bench, String address, boolean keepsGit) {
+            SessionSupplier client, StatusFeed feed, BuildWorkspace workspace, String address, boolean keepsGit) {
         this.keepsGit = keepsGit;
         this.client = client;
         this.feed = feed;
-        this.workspace = bench;
+        this.workspace = workspace;
         this.address = address;
-        this.remote = new RemoteFetcher(bench, this);
+        this.remote = new RemoteFetcher(workspace, this);
     }
 
     /**

@@ -70,9 +70,9 @@ final class RemoteBuild {
     private final StatusFeed feed;
     private final EventLoopGroup loops;
 
-    RemoteBuild(ClientSession client, BuildWorkspace bench, StatusFeed feed, EventLoopGroup loops) {
+    RemoteBuild(ClientSession client, BuildWorkspace workspace, StatusFeed feed, EventLoopGroup loops) {
         this.client = client;
-        this.workspace = bench;
+        this.workspace = workspace;
         this.feed = feed;
         this.loops = loops;
     }

@@ -28,8 +28,8 @@ public final class RemoteBuildScheduler {
     private final BuildNodes nodes;
     private final EventLoopGroup loops;
 
-    public RemoteBuildScheduler(BuildNodes boards, EventLoopGroup loops) {
-        this.nodes = boards;
+    public RemoteBuildScheduler(BuildNodes nodes, EventLoopGroup loops) {
+        this.nodes = nodes;
         this.loops = loops;
     }
 

@@ -109,19 +109,19 @@ final class SessionRelay implements AutoCloseable {
         }
     }
 
-    private ServerCall.Listener<byte[]> begin(ServerCall<byte[], byte[]> board, Metadata headers) {
-        String method = board.getMethodDescriptor().getFullMethodName();
+    private ServerCall.Listener<byte[]> begin(ServerCall<byte[], byte[]> node, Metadata headers) {
+        String method = node.getMethodDescriptor().getFullMethodName();
         if (method.equals(FileSendGrpc.getDiffCopyMethod().getFullMethodName())) {
             String descriptor = headers.get(ClientSession.metadataKey("exporter-md-" + Exporters.DESCRIPTOR));
-            board.sendHeaders(new Metadata());
-            made.onResult(descriptor == null ? "" : descriptor, () -> board.close(Status.OK, new Metadata()));
+            node.sendHeaders(new Metadata());
+            made.onResult(descriptor == null ? "" : descriptor, () -> node.close(Status.OK, new Metadata()));
             return new ServerCall.Listener<>() {};
         }
         if (method.equals(UploadGrpc.getPullMethod().getFullMethodName()) && Files.exists(upload)) {
-            return new UploadReader(board, upload);
+            return new UploadReader(node, upload);
         }
         ProxiedCall joint = new ProxiedCall(
-                board, client.newCall(board.getMethodDescriptor(), CallOptions.DEFAULT.withExecutor(Runnable::run)));
+                node, client.newCall(node.getMethodDescriptor(), CallOptions.DEFAULT.withExecutor(Runnable::run)));
         joint.start(headers);
         return joint.fromNode;
     }
@@ -132,10 +132,10 @@ final class SessionRelay implements AutoCloseable {
         private final Path file;
         private @Nullable InputStream in;
 
-        UploadReader(ServerCall<byte[], byte[]> board, Path file) {
-            this.node = board;
+        UploadReader(ServerCall<byte[], byte[]> node, Path file) {
+            this.node = node;
             this.file = file;
-            board.request(1);
+            node.request(1);
         }
 
         @Override
@@ -195,8 +195,8 @@ final class SessionRelay implements AutoCloseable {
         private boolean nodePaused;
         private boolean clientPaused;
 
-        ProxiedCall(ServerCall<byte[], byte[]> board, ClientCall<byte[], byte[]> client) {
-            this.node = board;
+        ProxiedCall(ServerCall<byte[], byte[]> node, ClientCall<byte[], byte[]> client) {
+            this.node = node;
             this.client = client;
         }
 

@@ -72,9 +72,9 @@ public final class FileReceiver {
         void write(Packet packet);
     }
 
-    FileReceiver(Sender sender, Path folder) {
+    FileReceiver(Sender sender, Path directory) {
         this.sender = sender;
-        this.directory = folder;
+        this.directory = directory;
     }
 
     /**
@@ -163,8 +163,8 @@ public final class FileReceiver {
             throw new IOException("client sent a duplicate path: " + name);
         }
         sizeBytes += stat.getSize();
-        boolean isFolder = (stat.getMode() & GoFileMode.DIRECTORY) != 0;
-        if (isFolder) {
+        boolean isDirectory = (stat.getMode() & GoFileMode.DIRECTORY) != 0;
+        if (isDirectory) {
             directories.put(name, stat);
         }
         TreeArchive.Status here = newDirectories.contains(parent(name)) ? null : TreeArchive.Status.find(path);
@@ -173,12 +173,12 @@ public final class FileReceiver {
         }
         changed = true;
         if (here != null) {
-            if (isFolder && here.isDirectory()) {
+            if (isDirectory && here.isDirectory()) {
                 return;
             }
             AtomicFiles.deleteTree(path);
         }
-        if (isFolder) {
+        if (isDirectory) {
             Files.createDirectory(path);
             newDirectories.add(name);
         } else if ((stat.getMode() & GoFileMode.LINK) != 0) {

@@ -158,7 +158,7 @@ public record Filters(Map<String, Set<String>> values) {
         return true;
     }
 
-    /** Applies the {@code label} and {@code label!} filters of a prune. */
+    /** Applies the "label" and "label!" filters of a prune. */
     public boolean matchesPruneLabels(Map<String, String> labels) {
         return matchesLabels("label", labels) && !(has("label!") && matchesLabels("label!", labels));
     }

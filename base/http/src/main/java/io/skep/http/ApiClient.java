@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A request throws {@link ApiStatusException} for a status of 300 or above, and
  * {@link ApiExchange.UnreachableException} if no daemon responds.
  */
-public final class ApiClient implements AutoCloseable {
+public class ApiClient implements AutoCloseable {
     /**
      * The limits of a client.
      *

@@ -1,6 +1,7 @@
 package io.skep.http;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -16,6 +17,10 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.util.Enumeration;
+import java.util.NoSuchElementException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -165,5 +170,39 @@ public final class ApiExchange {
     /** Returns whether the response has been read to its end and the daemon keeps the connection open. */
     public boolean isReusable() {
         return complete && !inputEnded && HttpUtil.isKeepAlive(head());
+    }
+
+    /** Returns a body of any size as a stream. A truncated body ends early, without an error. */
+    public InputStream bodyStream() {
+        return new SequenceInputStream(new BodyParts(this));
+    }
+
+    // SequenceInputStream requires an Enumeration.
+    @SuppressWarnings("JdkObsolete")
+    private static final class BodyParts implements Enumeration<InputStream> {
+        private final ApiExchange exchange;
+        private @Nullable HttpContent next;
+
+        BodyParts(ApiExchange exchange) {
+            this.exchange = exchange;
+        }
+
+        @Override
+        public boolean hasMoreElements() {
+            if (next == null && exchange.next() instanceof HttpContent part) {
+                next = part;
+            }
+            return next != null;
+        }
+
+        @Override
+        public InputStream nextElement() {
+            HttpContent part = hasMoreElements() ? next : null;
+            if (part == null) {
+                throw new NoSuchElementException();
+            }
+            next = null;
+            return new ByteBufInputStream(part.content(), true);
+        }
     }
 }

@@ -39,10 +39,12 @@ public record ApiRequest(
     }
 
     public static ApiRequest post(String path, Map<String, ? extends @Nullable Object> json) {
-        return of("POST", path)
-                .withBody(
-                        "application/json",
-                        ByteBuffer.wrap(JsonText.compact(json).getBytes(UTF_8)));
+        return of("POST", path).withJson(json);
+    }
+
+    public ApiRequest withJson(Map<String, ? extends @Nullable Object> json) {
+        return withBody(
+                "application/json", ByteBuffer.wrap(JsonText.compact(json).getBytes(UTF_8)));
     }
 
     public ApiRequest withBytes(ByteBuffer bytes) {

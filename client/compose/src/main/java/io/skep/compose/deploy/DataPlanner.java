@@ -7,6 +7,8 @@ import io.skep.compose.deploy.StackPlan.DataStep;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,7 +29,7 @@ final class DataPlanner {
     }
 
     static String path(DataKind kind, String nameOrId) {
-        return "/" + kind.plural() + "/" + StackApi.encode(nameOrId);
+        return "/" + kind.plural() + "/" + ApiRequest.encode(nameOrId);
     }
 
     /** Makes a changed file's content the current version, or with a dry run compares it. Updates no service. */
@@ -50,7 +52,7 @@ final class DataPlanner {
     static void restore(StackApi api, DataKind kind, String name, String id) throws IOException {
         try {
             api.post("/skep" + path(kind, name) + "/rotate", Map.of("RestoreID", id, "UpdateServices", false));
-        } catch (StackApi.RejectedException e) {
+        } catch (ApiStatusException e) {
             // An earlier release ignores the ID, and misses the content.
             boolean old = String.valueOf(e.getMessage()).contains("data must be larger than 0");
             throw new IOException(
@@ -83,7 +85,7 @@ final class DataPlanner {
             }
             return new DataStep(data, "", false, false, false, new StackChange(kind, data.name(), Action.CREATE));
         }
-        JsonView comparison = data.external() ? new JsonView(null) : compare(data);
+        JsonView comparison = data.external() ? JsonView.EMPTY : compare(data);
         boolean rotate = comparison.flag("Changed");
         if (comparison.flag("Kept")) {
             diagnostics.note(
@@ -120,9 +122,9 @@ final class DataPlanner {
     private JsonView compare(StackModel.Data data) throws IOException {
         try {
             return rotate(api, data, true);
-        } catch (StackApi.RejectedException e) {
+        } catch (ApiStatusException e) {
             diagnostics.error(data.origin(), "failed to compare the content: " + e.getMessage());
-            return new JsonView(null);
+            return JsonView.EMPTY;
         }
     }
 

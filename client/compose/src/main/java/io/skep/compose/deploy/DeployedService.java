@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
@@ -30,7 +31,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
                         .thenComparing(task -> !hasEnded(task)))
                 .collect(Collectors.groupingBy(task -> task.text("ServiceID")));
         Set<String> upToDate = api
-                .get("/tasks" + StackApi.filters(Map.of("label", label, "_up-to-date", List.of("true"))))
+                .get("/tasks" + ApiRequest.filters(Map.of("label", label, "_up-to-date", List.of("true"))))
                 .list()
                 .stream()
                 .map(task -> task.text("ID"))

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonView;
 import io.skep.common.ReferenceGrammar;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -45,7 +46,8 @@ public final class DockerLogins implements RegistryLogins {
             login.put("serveraddress", server);
             header = none
                     ? ""
-                    : Base64.getUrlEncoder().encodeToString(StackApi.json(login).getBytes(UTF_8));
+                    : Base64.getUrlEncoder()
+                            .encodeToString(JsonText.compact(login).getBytes(UTF_8));
             headers.put(server, header);
         }
         return header;
@@ -105,7 +107,7 @@ public final class DockerLogins implements RegistryLogins {
             }
             String reason = new String(output, UTF_8).strip();
             if (reason.contains("credentials not found")) {
-                return new JsonView(null);
+                return JsonView.EMPTY;
             }
             throw new IOException(program + " failed: " + reason);
         } catch (InterruptedException e) {

@@ -14,6 +14,8 @@ import io.skep.compose.ship.GitFiles;
 import io.skep.compose.ship.LocalTree;
 import io.skep.compose.spec.Shipment;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +57,7 @@ final class FileShipper {
 
     FileShipper(StackApi api, StackModel stack, ShippingOptions options, Diagnostics diagnostics) {
         this.api = api;
-        this.query = "?stack=" + StackApi.encode(stack.name());
+        this.query = "?stack=" + ApiRequest.encode(stack.name());
         this.stack = stack;
         this.options = options;
         this.diagnostics = diagnostics;
@@ -167,17 +169,16 @@ final class FileShipper {
 
     /** Returns whether the cluster has the volume, and notes the files that this deployment leaves different. */
     private boolean hasData(Shipment shipment, Set<String> tracked) throws IOException {
-        String path = "/skep/volumes/" + StackApi.encode(shipment.volume()) + "/files/compare" + query;
+        String path = "/skep/volumes/" + ApiRequest.encode(shipment.volume()) + "/files/compare" + query;
         try {
-            if (!api.send("POST", path, read(shipment, _ -> false, Set.of()).index(), "")
-                    .flag("Exists")) {
+            if (!api.upload(path, read(shipment, _ -> false, Set.of()).index()).flag("Exists")) {
                 return false;
             }
             LocalTree all = read(shipment, each -> !shipment.mountPoints().contains(each), Set.of());
             if (!all.isEmpty()) {
-                noteDifferences(shipment, api.send("POST", path, all.index(), ""), tracked, all);
+                noteDifferences(shipment, api.upload(path, all.index()), tracked, all);
             }
-        } catch (StackApi.RejectedException | UnreadableException e) {
+        } catch (ApiStatusException | UnreadableException e) {
             diagnostics.note(
                     shipment.origin(),
                     shipment.path() + " is not compared with volume " + shipment.volume() + ": " + e.getMessage());
@@ -246,7 +247,7 @@ final class FileShipper {
         List<Object> mounts = new ArrayList<>();
         for (JsonView mount : new JsonView(spec).list(TASK, CONTAINER, "Mounts")) {
             Packed files = packed(mount);
-            Map<?, ?> result = mount.fields();
+            Map<String, ?> result = mount.fields();
             if (files != null) {
                 Map<String, String> labels = mount.texts("VolumeOptions", "Labels");
                 labels.putAll(files.labels());
@@ -268,7 +269,7 @@ final class FileShipper {
         List<Object> mounts = new ArrayList<>();
         for (JsonView mount : spec.list(TASK, CONTAINER, "Mounts")) {
             Map<String, String> labels = mount.texts("VolumeOptions", "Labels");
-            Map<?, ?> result = mount.fields();
+            Map<String, ?> result = mount.fields();
             if (labels.containsKey(ShippedFiles.TREE)) {
                 String source = mount.text("Source");
                 String version = version(labels.getOrDefault(ShippedFiles.TREE, ""));
@@ -334,8 +335,9 @@ final class FileShipper {
     private List<Field> changes(Packed files, String deployedTree) throws IOException {
         byte[] index;
         try {
-            index = api.download("/skep/files/trees/" + deployedTree + query, INDEX_TIMEOUT);
-        } catch (StackApi.RejectedException e) {
+            index = api.download(
+                    ApiRequest.get("/skep/files/trees/" + deployedTree + query).withTimeout(INDEX_TIMEOUT));
+        } catch (ApiStatusException e) {
             return List.of(new Field(files.shipment().path(), "", "new version"));
         }
         boolean writable = files.shipment().kind() == Shipment.Kind.WRITABLE;

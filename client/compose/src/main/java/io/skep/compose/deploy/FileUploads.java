@@ -3,7 +3,9 @@ package io.skep.compose.deploy;
 import io.skep.common.ByteSizes;
 import io.skep.common.files.FileTree.Part;
 import io.skep.compose.ship.LocalTree;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +25,7 @@ public final class FileUploads {
     private final InstantSource clock;
 
     FileUploads(String stack, List<Upload> uploads, InstantSource clock) {
-        this.query = "?stack=" + StackApi.encode(stack);
+        this.query = "?stack=" + ApiRequest.encode(stack);
         this.uploads = uploads;
         this.clock = clock;
     }
@@ -63,11 +65,13 @@ public final class FileUploads {
         byte[] buffer = LocalTree.newPartBuffer();
         for (int i = 0; i < parts.size(); i++) {
             if (missing.remove(parts.get(i).digest())) {
-                api.send("PUT", "/skep/files/parts/" + parts.get(i).digest() + query, tree.content(i, buffer), "");
+                api.send(
+                        ApiRequest.of("PUT", "/skep/files/parts/" + parts.get(i).digest() + query)
+                                .withBytes(tree.content(i, buffer)));
                 sent.accept(parts.get(i).size());
             }
         }
-        api.send("PUT", path, tree.index(), "");
+        api.send(ApiRequest.of("PUT", path).withBytes(ByteBuffer.wrap(tree.index())));
     }
 
     private Set<String> missing(StackApi api, List<Part> parts) throws IOException {

@@ -5,6 +5,7 @@ import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +41,7 @@ final class ImageResolver {
             try {
                 resolved.put(
                         image, ServiceImage.resolve(api, image, options.logins().headerFor(image)));
-            } catch (StackApi.RejectedException e) {
+            } catch (ApiStatusException e) {
                 failures.put(image, String.valueOf(e.getMessage()));
             }
         }

@@ -5,6 +5,7 @@ import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.NetworkStep;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,7 @@ final class NetworkPlanner {
         List<NetworkStep> steps = new ArrayList<>();
         for (StackModel.Network network : stack.networks()) {
             String name = network.name();
-            JsonView current = api.find("/networks/" + StackApi.encode(name) + "?scope=swarm");
+            JsonView current = api.find("/networks/" + ApiRequest.encode(name) + "?scope=swarm");
             boolean exists = current.text("Name").equals(name);
             if (network.external()) {
                 if (!exists) {

@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel.DataKind;
+import io.skep.http.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,7 +67,7 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
                             .map(entry -> Map.of("Name", entry.name(), "ID", entry.id(), "Labels", entry.labels()))
                             .toList());
         }
-        return StackApi.json(document);
+        return JsonText.compact(document);
     }
 
     static RollbackRecord of(JsonView document) {

@@ -84,7 +84,7 @@ final class RollbackRecords {
 
     private void remove(List<JsonView> configs) throws IOException {
         for (JsonView config : configs) {
-            api.remove("/configs/" + config.text("ID"));
+            api.deleteIfExists("/configs/" + config.text("ID"));
         }
     }
 

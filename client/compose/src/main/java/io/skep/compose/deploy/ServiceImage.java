@@ -3,6 +3,7 @@ package io.skep.compose.deploy;
 import io.skep.common.JsonView;
 import io.skep.common.ReferenceGrammar;
 import io.skep.compose.spec.ImagePlatforms;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,8 @@ public record ServiceImage(String reference, List<Map<String, String>> platforms
 
     /** Asks the image's registry, through the manager. */
     static ServiceImage resolve(StackApi api, String image, String registryAuth) throws IOException {
-        JsonView found = api.send("GET", "/distribution/" + image + "/json", null, registryAuth);
+        JsonView found =
+                api.send(ApiRequest.get("/distribution/" + image + "/json").withRegistryAuth(registryAuth));
         return new ServiceImage(
                 image.contains("@") ? image : image + "@" + found.text("Descriptor", "digest"),
                 found.list("Platforms").stream()

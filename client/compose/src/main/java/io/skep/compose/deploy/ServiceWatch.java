@@ -34,7 +34,7 @@ final class ServiceWatch {
     private final Map<String, Instant> runningSince = new HashMap<>();
     private final Set<String> failedTasks = new HashSet<>();
     private final Map<String, Integer> failuresBySlot = new HashMap<>();
-    private JsonView lastFailure = new JsonView(null);
+    private JsonView lastFailure = JsonView.EMPTY;
     private Phase phase = Phase.STARTING;
     private String status = "";
     private boolean lacksRestartPolicy;

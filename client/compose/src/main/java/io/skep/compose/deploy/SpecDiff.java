@@ -7,6 +7,7 @@ import io.skep.common.JsonView;
 import io.skep.common.SpecJsonMask;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -102,7 +103,7 @@ final class SpecDiff {
             when path.startsWith(LOG_OPTIONS) -> CredentialMask.logOption(path.substring(LOG_OPTIONS.length()), string);
             case String string -> string.isEmpty() ? "\"\"" : string;
             case Number nanos when DURATION.matcher(path).matches() -> GoDuration.format(nanos.longValue());
-            default -> StackApi.json(Objects.requireNonNull(SpecJsonMask.masked(path, value)));
+            default -> JsonText.compact(Objects.requireNonNull(SpecJsonMask.masked(path, value)));
         };
     }
 }

@@ -17,10 +17,9 @@ final class SpecEdits {
 
     private SpecEdits() {}
 
-    static Map<String, Object> with(Map<?, ?> object, Object value, String... path) {
-        Map<String, Object> copy = new LinkedHashMap<>();
-        object.forEach((name, field) -> copy.put(name.toString(), field));
-        Map<?, ?> inner = object.get(path[0]) instanceof Map<?, ?> map ? map : Map.of();
+    static Map<String, Object> with(Map<String, ?> object, Object value, String... path) {
+        Map<String, Object> copy = new LinkedHashMap<>(object);
+        Map<String, ?> inner = new JsonView(object).fields(path[0]);
         copy.put(path[0], path.length == 1 ? value : with(inner, value, Arrays.copyOfRange(path, 1, path.length)));
         return copy;
     }

@@ -9,6 +9,8 @@ import io.skep.compose.deploy.StackPlan.NetworkStep;
 import io.skep.compose.deploy.StackPlan.ServiceStep;
 import io.skep.compose.deploy.StackWaiter.Failure;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -114,7 +116,7 @@ public final class StackDeployer {
                 .filter(change -> change.action() != Action.UNCHANGED)
                 .map(change -> {
                     DeployedService service = before.get(change.name());
-                    return new ServiceEntry(change.name(), service == null ? new JsonView(null) : service.spec());
+                    return new ServiceEntry(change.name(), service == null ? JsonView.EMPTY : service.spec());
                 })
                 .toList();
         List<DataEntry> data = new ArrayList<>();
@@ -130,7 +132,7 @@ public final class StackDeployer {
         if (!record.equals(unfinished)) {
             try {
                 records.save(record);
-            } catch (StackApi.RejectedException e) {
+            } catch (ApiStatusException e) {
                 progress.accept("WARNING: failed to record the stack for skep stack rollback: " + e.getMessage());
                 records.clear();
             }
@@ -260,7 +262,7 @@ public final class StackDeployer {
     }
 
     private void remove(StackChange removal) throws IOException {
-        run(removal, () -> api.remove("/services/" + StackApi.encode(removal.name())));
+        run(removal, () -> api.deleteIfExists("/services/" + ApiRequest.encode(removal.name())));
     }
 
     private void submit(List<ServiceStep> stage, StackPlan plan, StackWaiter waiter) throws IOException {
@@ -304,7 +306,7 @@ public final class StackDeployer {
         Map<String, Object> spec =
                 SpecEdits.withIds(step.spec(), (kind, name) -> dataIds.getOrDefault(kind + " " + name, ""));
         JsonView response = step.id().isEmpty()
-                ? api.send("POST", "/services/create", spec, step.registryAuth())
+                ? api.send(ApiRequest.post("/services/create", spec).withRegistryAuth(step.registryAuth()))
                 : api.update("/services/" + step.id(), spec, step.registryAuth());
         response.list("Warnings").forEach(warning -> progress.accept("WARNING: " + warning.text()));
     }

@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ public final class StackListing {
 
     public List<Stack> stacks() throws IOException {
         Map<String, List<JsonView>> byStack = api
-                .get("/services" + StackApi.filters(Map.of("label", List.of(StackModel.NAMESPACE))) + "&status=true")
+                .get("/services" + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE))) + "&status=true")
                 .list()
                 .stream()
                 .sorted(Comparator.comparing(service -> service.text("Spec", "Name")))

@@ -15,6 +15,8 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +33,7 @@ import java.util.stream.Stream;
  * same validation and access rules as the real requests, and the manager decides which tasks a change replaces.
  */
 public final class StackPlanner {
-    private static final JsonView NOTHING = new JsonView(null);
+    private static final JsonView NOTHING = JsonView.EMPTY;
 
     /** Stands for content in the dry run. The sizes are checked already. */
     private static final String ONE_BYTE = "AA==";
@@ -59,16 +61,16 @@ public final class StackPlanner {
     public static DeployedStack deployed(StackApi api, String stack) throws IOException {
         Map<String, JsonView> specs = new HashMap<>();
         for (JsonView service : api.get(
-                        "/services" + StackApi.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))))
+                        "/services" + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))))
                 .list()) {
             specs.put(service.text("Spec", "Name"), service.at("Spec"));
         }
         try {
             boolean upgraded = api.get("/skep/features").number("Level") >= DeployedStack.LEVEL;
             return new DeployedStack(specs, upgraded, specs.isEmpty() ? Set.of() : pinnedByPolicy(api));
-        } catch (StackApi.RejectedException e) {
+        } catch (ApiStatusException e) {
             // Earlier releases lack the endpoint, and deny unknown ones to operators.
-            if (e.status != 501 && e.status != 403) {
+            if (e.status() != 501 && e.status() != 403) {
                 throw e;
             }
             return new DeployedStack(specs, false, Set.of());

@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,8 +68,8 @@ public final class StackRemoval {
             String name = network ? object.text("Name") : object.text("Spec", "Name");
             progress.accept("Removing " + kind + " " + name);
             try {
-                api.remove("/" + kind + "s/" + object.text(network ? "Id" : "ID"));
-            } catch (StackApi.RejectedException e) {
+                api.deleteIfExists("/" + kind + "s/" + object.text(network ? "Id" : "ID"));
+            } catch (ApiStatusException e) {
                 errors.add(kind + " " + name + ": " + e.getMessage());
             }
         }

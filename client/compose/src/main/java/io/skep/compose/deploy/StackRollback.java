@@ -8,6 +8,7 @@ import io.skep.compose.deploy.RollbackRecord.DataEntry;
 import io.skep.compose.deploy.RollbackRecord.ServiceEntry;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -104,7 +105,7 @@ public final class StackRollback {
         for (ServiceEntry entry : services) {
             if (entry.wasAdded()) {
                 progress.accept("Removing service " + entry.name());
-                api.remove("/services/" + StackApi.encode(entry.name()));
+                api.deleteIfExists("/services/" + ApiRequest.encode(entry.name()));
                 result.changed = true;
             }
         }
@@ -189,7 +190,7 @@ public final class StackRollback {
         // A service's own rollback follows its rollback_config, and also restores its registry credentials.
         boolean swap = spec.equals(service.fields("PreviousSpec"));
         if (service.value() == null) {
-            api.send("POST", "/services/create", spec, auth);
+            api.send(ApiRequest.post("/services/create", spec).withRegistryAuth(auth));
         } else {
             api.update(path, swap ? "&rollback=previous" : "", spec, auth);
         }
@@ -220,7 +221,7 @@ public final class StackRollback {
 
     private static JsonView service(Map<String, DeployedService> deployed, ServiceEntry entry) {
         DeployedService current = deployed.get(entry.name());
-        return current == null ? new JsonView(null) : current.service();
+        return current == null ? JsonView.EMPTY : current.service();
     }
 
     private boolean hasVersion(DataKind kind, String name, String id) throws IOException {
@@ -235,7 +236,7 @@ public final class StackRollback {
     /** Returns the current version of a secret or config, or an empty view. */
     private JsonView find(DataKind kind, String name) throws IOException {
         JsonView found = api.find(DataPlanner.path(kind, name));
-        return found.text("Spec", "Name").equals(name) ? found : new JsonView(null);
+        return found.text("Spec", "Name").equals(name) ? found : JsonView.EMPTY;
     }
 
     private boolean isOwn(JsonView object) {

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.ServiceWatch.Phase;
+import io.skep.http.ApiRequest;
+import io.skep.http.PollLoop;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -63,6 +66,9 @@ public final class StackWaiter {
     private final Set<String> cameUp = new HashSet<>();
     private final Set<String> keepingFailedUpdates = new HashSet<>();
 
+    /** The last time during the current wait that a service was starting. */
+    private Instant lastActive = Instant.EPOCH;
+
     /**
      * Reports a line of progress whenever the status of a service changes.
      *
@@ -98,35 +104,30 @@ public final class StackWaiter {
 
     /** Returns nothing once the named services are up, or else all watched services that are not. */
     List<Failure> await(Collection<String> names) throws IOException, InterruptedException {
-        Instant reached = clock.instant();
-        Instant active = reached;
-        while (true) {
-            try {
-                observe(DeployedService.list(api, stack));
-                reached = clock.instant();
-            } catch (IOException e) {
-                // The manager may be restarting, or electing a leader.
-                if (clock.instant().isAfter(reached.plus(UNREACHABLE_MAX))) {
-                    throw new IOException(
-                            "failed to follow the deployment: " + e.getMessage()
-                                    + "; the submitted changes continue, and deploying again completes the stack",
-                            e);
-                }
-            }
-            if (names.stream().map(watches::get).allMatch(watch -> watch != null && watch.phase() == Phase.READY)) {
-                return List.of();
-            }
-            Instant now = clock.instant();
-            if (any(Phase.STARTING)) {
-                active = now;
-            } else if (any(Phase.FAILED) || now.isAfter(active.plus(BLOCKED_MAX))) {
-                return failures(false);
-            }
-            if (now.isAfter(deadline)) {
-                return failures(true);
-            }
-            Thread.sleep(POLL_INTERVAL);
+        PollLoop.OutageLimit outage = new PollLoop.OutageLimit(
+                clock,
+                UNREACHABLE_MAX,
+                cause -> "failed to follow the deployment: " + cause
+                        + "; the submitted changes continue, and deploying again completes the stack");
+        lastActive = clock.instant();
+        return PollLoop.every(POLL_INTERVAL).until(_ -> {
+            outage.attempt(() -> DeployedService.list(api, stack)).ifPresent(this::observe);
+            return outcome(names);
+        });
+    }
+
+    /** Returns the result of the wait, or empty if it continues. */
+    private Optional<List<Failure>> outcome(Collection<String> names) {
+        if (names.stream().map(watches::get).allMatch(watch -> watch != null && watch.phase() == Phase.READY)) {
+            return Optional.of(List.of());
         }
+        Instant now = clock.instant();
+        if (any(Phase.STARTING)) {
+            lastActive = now;
+        } else if (any(Phase.FAILED) || now.isAfter(lastActive.plus(BLOCKED_MAX))) {
+            return Optional.of(failures(false));
+        }
+        return now.isAfter(deadline) ? Optional.of(failures(true)) : Optional.empty();
     }
 
     private void observe(Map<String, DeployedService> services) {
@@ -176,7 +177,7 @@ public final class StackWaiter {
                     blocked,
                     timedOut,
                     keepingFailedUpdates.contains(name),
-                    explain && !watch.isSelfExplanatory() ? why(name) : new JsonView(null),
+                    explain && !watch.isSelfExplanatory() ? why(name) : JsonView.EMPTY,
                     task.text("ID"),
                     explain && DeployedService.state(task).matches("failed|complete") ? log(task) : List.of()));
         }
@@ -185,16 +186,17 @@ public final class StackWaiter {
 
     private JsonView why(String service) {
         try {
-            return api.get("/skep/why/" + StackApi.encode(service) + "?type=service");
+            return api.get("/skep/why/" + ApiRequest.encode(service) + "?type=service");
         } catch (IOException e) {
-            return new JsonView(null);
+            return JsonView.EMPTY;
         }
     }
 
     private List<String> log(JsonView task) {
         try {
             byte[] stream = api.download(
-                    "/tasks/" + task.text("ID") + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES, LOG_TIMEOUT);
+                    ApiRequest.get("/tasks/" + task.text("ID") + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES)
+                            .withTimeout(LOG_TIMEOUT));
             byte[] text = task.flag("Spec", "ContainerSpec", "TTY") ? stream : withoutFrames(stream);
             return new String(text, UTF_8).lines().toList();
         } catch (IOException e) {

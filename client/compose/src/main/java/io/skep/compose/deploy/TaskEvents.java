@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.handler.codec.http.HttpContent;
 import io.skep.http.ApiExchange;
+import io.skep.http.ApiRequest;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +26,11 @@ final class TaskEvents implements AutoCloseable {
         ApiExchange stream;
         try {
             stream = ApiExchange.send(
-                    connection, "GET", "/events" + StackApi.filters(Map.of("type", List.of("task"))), "", new byte[0]);
+                    connection,
+                    "GET",
+                    "/events" + ApiRequest.filters(Map.of("type", List.of("task"))),
+                    "",
+                    new byte[0]);
         } catch (IOException e) {
             connection.close();
             throw e;

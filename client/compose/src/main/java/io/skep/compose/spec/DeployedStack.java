@@ -82,6 +82,6 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
     }
 
     private JsonView task(String service) {
-        return specs.getOrDefault(service, new JsonView(null)).at("TaskTemplate");
+        return specs.getOrDefault(service, JsonView.EMPTY).at("TaskTemplate");
     }
 }

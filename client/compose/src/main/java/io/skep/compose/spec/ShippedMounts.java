@@ -273,7 +273,7 @@ final class ShippedMounts {
         return scope.deployed().mounts(scope.serviceName(key)).stream()
                 .filter(each -> each.text("Target").equals(mount.get("target").text()))
                 .findFirst()
-                .orElseGet(() -> new JsonView(null));
+                .orElseGet(() -> JsonView.EMPTY);
     }
 
     private ComposeNode service(String key) {

@@ -121,7 +121,7 @@ class ComposeComparisonTest {
         builder.environment().putAll(ENVIRONMENT);
         Process process = builder.start();
         byte[] output = process.getInputStream().readAllBytes();
-        return process.waitFor() == 0 ? JsonView.read(output) : new JsonView(null);
+        return process.waitFor() == 0 ? JsonView.read(output) : JsonView.EMPTY;
     }
 
     private static List<String> differences(JsonView compose, Set<String> profiles, Path... files) throws IOException {

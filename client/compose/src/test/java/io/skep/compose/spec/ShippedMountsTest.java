@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.JsonView;
-import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.TestProjects;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -56,9 +56,8 @@ class ShippedMountsTest {
         DeployedStack deployed = deployed(services, earlier);
 
         assertThat(spec(convert(services, SHIP, deployed), "app_a").at("TaskTemplate"))
-                .isEqualTo(deployed.specs()
-                        .getOrDefault("app_a", new JsonView(null))
-                        .at("TaskTemplate"));
+                .isEqualTo(
+                        deployed.specs().getOrDefault("app_a", JsonView.EMPTY).at("TaskTemplate"));
     }
 
     @ParameterizedTest
@@ -148,7 +147,8 @@ class ShippedMountsTest {
         Map<String, JsonView> specs = new HashMap<>();
         for (StackModel.Service service : stack.services()) {
             specs.put(
-                    service.name(), JsonView.read(StackApi.json(service.spec()).getBytes(UTF_8)));
+                    service.name(),
+                    JsonView.read(JsonText.compact(service.spec()).getBytes(UTF_8)));
         }
         return specs;
     }

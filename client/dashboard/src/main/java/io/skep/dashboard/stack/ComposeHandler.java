@@ -11,6 +11,7 @@ import io.skep.compose.deploy.StackDiff;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.http.EngineConnection;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -50,7 +51,7 @@ public final class ComposeHandler {
         Map<String, ?> response = operation.equals("export")
                 ? export(request.text("Name"))
                 : planOrDeploy(request, operation.equals("deploy"));
-        return StackApi.json(response).getBytes(UTF_8);
+        return JsonText.compact(response).getBytes(UTF_8);
     }
 
     private Map<String, ?> export(String stack) throws IOException {

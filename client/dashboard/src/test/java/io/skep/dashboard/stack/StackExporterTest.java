@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonView;
-import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeSource;
@@ -13,6 +12,7 @@ import io.skep.compose.file.MemoryProjectFiles;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -102,7 +102,7 @@ class StackExporterTest {
     }
 
     private static JsonView json(Object value) throws IOException {
-        return JsonView.read(StackApi.json(value).getBytes(UTF_8));
+        return JsonView.read(JsonText.compact(value).getBytes(UTF_8));
     }
 
     private static String export(String name, StackModel stack) throws IOException {

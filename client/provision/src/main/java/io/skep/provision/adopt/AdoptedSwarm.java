@@ -1,10 +1,11 @@
 package io.skep.provision.adopt;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ManagerApi;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,10 +20,10 @@ final class AdoptedSwarm {
     /** Constraint keys ignore case, so this spelling tells the temporary constraints from the user's. */
     private static final String EXCLUDE_NODE = "NODE.ID != ";
 
-    private final RemoteApi api;
+    private final ApiClient api;
     private final ManagerApi manager;
 
-    AdoptedSwarm(RemoteApi api) {
+    AdoptedSwarm(ApiClient api) {
         this.api = api;
         this.manager = new ManagerApi(api);
     }
@@ -30,7 +31,7 @@ final class AdoptedSwarm {
     /** Returns the service tasks that are meant to run, now or after their restart delay. */
     List<JsonView> desiredTasks() throws IOException {
         return api
-                .get("/tasks?filters=" + RemoteApi.escape("{\"desired-state\":[\"running\",\"ready\"]}"))
+                .get("/tasks?filters=" + ApiRequest.encode("{\"desired-state\":[\"running\",\"ready\"]}"))
                 .list()
                 .stream()
                 .filter(task -> !task.text("ServiceID").isEmpty())
@@ -116,7 +117,7 @@ final class AdoptedSwarm {
      * Waits until each service runs as many tasks on a host as it did, or has no more that could. The host's container
      * list decides, because a task that stopped with the former engine is listed as running for a while.
      */
-    void awaitTasks(FormerNode node, RemoteApi host, Duration timeout) throws IOException {
+    void awaitTasks(FormerNode node, ApiClient host, Duration timeout) throws IOException {
         HostTasks.await(timeout, () -> {
             Set<String> live = host.get("/containers/json").list().stream()
                     .map(container -> container.text("Labels", "com.docker.swarm.task.id"))
@@ -196,7 +197,7 @@ final class AdoptedSwarm {
 
     private void set(String nodeId, String field, String value) throws IOException {
         if (!node(nodeId).text("Spec", field).equals(value)) {
-            manager.update("/nodes/" + RemoteApi.escape(nodeId), spec -> spec.put(field, value));
+            manager.update("/nodes/" + ApiRequest.encode(nodeId), spec -> spec.put(field, value));
         }
     }
 
@@ -205,11 +206,11 @@ final class AdoptedSwarm {
     }
 
     private JsonView node(String id) throws IOException {
-        return api.get("/nodes/" + RemoteApi.escape(id));
+        return api.get("/nodes/" + ApiRequest.encode(id));
     }
 
     private static String servicePath(String id) {
-        return "/services/" + RemoteApi.escape(id);
+        return "/services/" + ApiRequest.encode(id);
     }
 
     static boolean runsSkep(JsonView node) {

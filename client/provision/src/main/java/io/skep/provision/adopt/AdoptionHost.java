@@ -4,13 +4,13 @@ import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.backup.adopt.AdoptionStage;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.LinuxHost;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
-import io.skep.provision.ssh.RemoteApi;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +48,7 @@ final class AdoptionHost {
 
     private final String name;
     private final SkepHost skep;
-    private final RemoteApi api;
+    private final ApiClient api;
     private final String unlockKey;
     private volatile AdoptionStage stage = AdoptionStage.NONE;
     private volatile String nodeId = "";
@@ -72,7 +72,7 @@ final class AdoptionHost {
         return name;
     }
 
-    RemoteApi api() {
+    ApiClient api() {
         return api;
     }
 

@@ -4,9 +4,10 @@ import io.skep.backup.age.AgeFile;
 import io.skep.backup.age.AgePrivateKey;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.TextDecoder;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.plan.HostPlan;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -56,13 +57,13 @@ public record ClusterDirectory(Path path) {
         byte[] encrypted;
         try {
             encrypted = manager.api()
-                    .download(
+                    .download(ApiRequest.post(
                             "/skep/backup/state",
-                            Map.of("Recipients", List.of(key.publicKey().text())));
+                            Map.of("Recipients", List.of(key.publicKey().text()))));
             if (new AgeFile(encrypted).decrypt(List.of(key)) == null) {
                 throw new IOException("the manager encrypted the backup to another key");
             }
-        } catch (RemoteApi.RejectedException e) {
+        } catch (ApiStatusException e) {
             if (e.status() != 404) {
                 throw e;
             }

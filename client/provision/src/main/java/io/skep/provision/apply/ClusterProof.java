@@ -1,11 +1,13 @@
 package io.skep.provision.apply;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import io.skep.provision.host.LinuxDockerHost;
 import io.skep.provision.plan.HostPlan;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +30,7 @@ import org.apache.commons.compress.archivers.tar.TarConstants;
 final class ClusterProof {
     private static final String LABEL = "io.skep.cluster.probe";
     private static final String IMAGE = "skep-cluster-probe:1";
-    private static final String FILTER = "?filters=" + RemoteApi.escape("{\"label\":[\"" + LABEL + "\"]}");
+    private static final String FILTER = "?filters=" + ApiRequest.encode("{\"label\":[\"" + LABEL + "\"]}");
     private static final int PORT = 8080;
 
     private static final String SERVE =
@@ -48,7 +50,7 @@ final class ClusterProof {
 
     /** Tests the hosts, and leaves out those that fail. */
     void run(List<HostPlan> all) throws IOException {
-        RemoteApi manager = hosts.manager().api();
+        ApiClient manager = hosts.manager().api();
         removeProbes(manager);
         Map<HostPlan, String> images = new ConcurrentHashMap<>();
         leaveOut(HostTasks.parallel(all, host -> {
@@ -96,8 +98,8 @@ final class ClusterProof {
         failures.forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
     }
 
-    private void awaitTask(RemoteApi manager, int index) throws IOException {
-        String path = "/tasks?filters=" + RemoteApi.escape("{\"service\":[\"" + name + "-" + index + "\"]}");
+    private void awaitTask(ApiClient manager, int index) throws IOException {
+        String path = "/tasks?filters=" + ApiRequest.encode("{\"service\":[\"" + name + "-" + index + "\"]}");
         HostTasks.await(timeout, () -> {
             String reason = "the test task is not running";
             for (JsonView task : manager.get(path).list()) {
@@ -206,7 +208,7 @@ final class ClusterProof {
     }
 
     /** Returns the ID of the node's test image. A task with an ID for its image asks no registry. */
-    private static String image(RemoteApi api) throws IOException {
+    private static String image(ApiClient api) throws IOException {
         String path = "/images/" + IMAGE + "/json";
         if (api.find(path).value() == null) {
             ByteArrayOutputStream layer = new ByteArrayOutputStream();
@@ -217,12 +219,10 @@ final class ClusterProof {
                 tar.putArchiveEntry(directory);
                 tar.closeArchiveEntry();
             }
-            byte[] output = api.send(
-                    "POST",
-                    "/images/create?fromSrc=-&repo=" + IMAGE.replace(":", "&tag="),
-                    "application/x-tar",
-                    layer.toByteArray(),
-                    Duration.ofMinutes(1));
+            byte[] output =
+                    api.download(ApiRequest.of("POST", "/images/create?fromSrc=-&repo=" + IMAGE.replace(":", "&tag="))
+                            .withBody("application/x-tar", ByteBuffer.wrap(layer.toByteArray()))
+                            .withTimeout(Duration.ofMinutes(1)));
             for (String line : new String(output, StandardCharsets.UTF_8)
                     .lines()
                     .filter(each -> each.contains("\"error\""))
@@ -238,13 +238,13 @@ final class ClusterProof {
     }
 
     /** Also removes those that an interrupted run has left. */
-    private void removeProbes(RemoteApi manager) throws IOException {
+    private void removeProbes(ApiClient manager) throws IOException {
         for (JsonView service : manager.get("/services" + FILTER).list()) {
-            manager.delete("/services/" + RemoteApi.escape(service.text("ID")));
+            manager.delete("/services/" + ApiRequest.encode(service.text("ID")));
         }
         HostTasks.await(timeout, () -> {
             for (JsonView network : manager.get("/networks" + FILTER).list()) {
-                manager.delete("/networks/" + RemoteApi.escape(network.text("Id")));
+                manager.delete("/networks/" + ApiRequest.encode(network.text("Id")));
             }
             return "";
         });

@@ -1,5 +1,6 @@
 package io.skep.provision.apply;
 
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -8,6 +9,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -67,24 +69,27 @@ public final class HostTasks {
     /** Polls until nothing is pending. A failed request counts as pending, because daemons may be restarting. */
     public static void await(Duration timeout, Pending pending) throws IOException {
         long start = System.nanoTime();
-        while (true) {
-            String reason;
-            try {
-                reason = pending.reason();
-            } catch (IOException e) {
-                reason = String.valueOf(e.getMessage());
-            }
-            if (reason.isEmpty()) {
-                return;
-            }
-            if (System.nanoTime() - start > timeout.toNanos()) {
-                throw new IOException(reason + " (waited " + timeout.toSeconds() + " s)");
-            }
-            try {
-                Thread.sleep(POLL_PERIOD);
-            } catch (InterruptedException e) {
-                throw interrupted();
-            }
+        try {
+            var _ = PollLoop.every(POLL_PERIOD).until(_ -> {
+                String reason = reasonOrFailure(pending);
+                if (reason.isEmpty()) {
+                    return Optional.of(true);
+                }
+                if (System.nanoTime() - start > timeout.toNanos()) {
+                    throw new IOException(reason + " (waited " + timeout.toSeconds() + " s)");
+                }
+                return Optional.empty();
+            });
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+    }
+
+    private static String reasonOrFailure(Pending pending) {
+        try {
+            return pending.reason();
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
         }
     }
 

@@ -2,9 +2,11 @@ package io.skep.provision.apply;
 
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import io.skep.provision.plan.ClusterFacts;
 import io.skep.provision.plan.ClusterNode;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -14,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster commands that provisioning sends to a manager. */
-public record ManagerApi(RemoteApi api) {
+public record ManagerApi(ApiClient api) {
     /** The swarm's label for the heartbeat period to restore, in nanoseconds. It outlasts an interrupted run. */
     private static final String HEARTBEAT_LABEL = "io.skep.cluster.heartbeat";
 
@@ -95,7 +97,7 @@ public record ManagerApi(RemoteApi api) {
             try {
                 api.post(path + "/update?version=" + object.number("Version", "Index"), spec);
                 return;
-            } catch (RemoteApi.RejectedException e) {
+            } catch (ApiStatusException e) {
                 if (attempt == UPDATE_ATTEMPTS
                         || !String.valueOf(e.getMessage()).contains("out of sequence")) {
                     throw e;
@@ -105,6 +107,6 @@ public record ManagerApi(RemoteApi api) {
     }
 
     private static String nodePath(String id) {
-        return "/nodes/" + RemoteApi.escape(id);
+        return "/nodes/" + ApiRequest.encode(id);
     }
 }

@@ -1,6 +1,9 @@
 package io.skep.provision.apply;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import io.skep.http.JsonText;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
@@ -10,7 +13,6 @@ import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.NodeLabels;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -101,10 +103,10 @@ final class Membership {
     }
 
     /** A daemon responds after 20 s at the latest, but continues to join, which a slow host may need. */
-    private void join(RemoteApi api, Map<String, Object> request) throws IOException {
+    private void join(ApiClient api, Map<String, Object> request) throws IOException {
         try {
             api.post("/swarm/join", request);
-        } catch (RemoteApi.RejectedException e) {
+        } catch (ApiStatusException e) {
             if (!String.valueOf(e.getMessage()).contains("will continue in the background")) {
                 throw e;
             }
@@ -120,7 +122,7 @@ final class Membership {
     }
 
     private void enter(HostPlan host, String token, List<String> managers) throws IOException {
-        RemoteApi api = hosts.driver(host.host()).api();
+        ApiClient api = hosts.driver(host.host()).api();
         String id = host.facts().nodeId();
         if (host.has(HostStep.REJOIN)) {
             progress.status(host.host().name(), "leaving the cluster");
@@ -192,7 +194,7 @@ final class Membership {
         if (node.ready()) {
             progress.status(node.hostname(), "draining");
             hosts.manager().updateNode(node.id(), spec -> spec.put("Availability", "drain"));
-            String tasks = "/tasks?filters=" + RemoteApi.escape(JsonText.indented(Map.of("node", List.of(node.id()))));
+            String tasks = "/tasks?filters=" + ApiRequest.encode(JsonText.indented(Map.of("node", List.of(node.id()))));
             HostTasks.await(
                     DRAIN_TIMEOUT,
                     () -> hosts.manager().node(node.id()).ready()

@@ -1,12 +1,12 @@
 package io.skep.provision.apply;
 
+import io.skep.http.ApiClient;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.plan.ClusterNode;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -173,7 +173,7 @@ final class RollingRestart {
     }
 
     private String unhealthy(HostPlan host) throws IOException {
-        RemoteApi api = hosts.driver(host.host()).api();
+        ApiClient api = hosts.driver(host.host()).api();
         SwarmFacts swarm = SwarmFacts.read(api);
         if (swarm.state().equals("locked")) {
             api.post("/swarm/unlock", Map.of("UnlockKey", unlockKey));

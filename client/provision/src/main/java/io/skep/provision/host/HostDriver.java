@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.provision.ssh.RemoteApi;
+import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.List;
 
@@ -10,7 +10,7 @@ public interface HostDriver {
     HostFacts observe() throws IOException;
 
     /** Returns the API of the host's daemon. It is the same object each time. */
-    RemoteApi api();
+    ApiClient api();
 
     /**
      * Adds rules to the active firewall.

@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.provision.ssh.RemoteApi;
+import io.skep.http.ApiRequest;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -39,9 +39,9 @@ public final class LinuxDockerHost extends LinuxHost {
             throws IOException {
         if (volumes && facts.swarm() != null) {
             for (var volume : host.api()
-                    .get("/volumes?filters=" + RemoteApi.escape("{\"dangling\":[\"true\"],\"driver\":[\"local\"]}"))
+                    .get("/volumes?filters=" + ApiRequest.encode("{\"dangling\":[\"true\"],\"driver\":[\"local\"]}"))
                     .list("Volumes")) {
-                host.api().delete("/volumes/" + RemoteApi.escape(volume.text("Name")));
+                host.api().delete("/volumes/" + ApiRequest.encode(volume.text("Name")));
             }
         }
         if (!facts.daemon().managed().fields().isEmpty()) {

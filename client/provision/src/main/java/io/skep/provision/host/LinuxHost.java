@@ -1,8 +1,8 @@
 package io.skep.provision.host;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
-import io.skep.provision.ssh.RemoteApi;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
     private final InstantSource clock;
     private final String unit;
     private final String directoryName;
-    private final RemoteApi api;
+    private final ApiClient api;
 
     /**
      * Creates a driver.
@@ -36,7 +36,7 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         this.clock = clock;
         this.unit = unit;
         this.directoryName = directoryName;
-        this.api = new RemoteApi(() -> shell.open(HostScripts.load() + dial, Map.of()));
+        this.api = HostApis.overSsh(() -> shell.open(HostScripts.load() + dial, Map.of()));
     }
 
     /** Returns the shell of the host, for scripts of other commands. */
@@ -45,7 +45,7 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
     }
 
     @Override
-    public final RemoteApi api() {
+    public final ApiClient api() {
         return api;
     }
 

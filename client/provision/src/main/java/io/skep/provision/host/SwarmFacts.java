@@ -1,7 +1,7 @@
 package io.skep.provision.host;
 
 import io.skep.common.JsonView;
-import io.skep.provision.ssh.RemoteApi;
+import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record SwarmFacts(
         String state, String nodeId, String address, boolean manager, String clusterId, List<String> managers) {
     /** Returns null for a daemon that does not respond, which is then restarted like a stopped one. */
-    static @Nullable SwarmFacts tryRead(RemoteApi api) {
+    static @Nullable SwarmFacts tryRead(ApiClient api) {
         try {
             return read(api);
         } catch (IOException e) {
@@ -25,7 +25,7 @@ public record SwarmFacts(
         }
     }
 
-    public static SwarmFacts read(RemoteApi api) throws IOException {
+    public static SwarmFacts read(ApiClient api) throws IOException {
         JsonView swarm = api.get("/info", Duration.ofSeconds(30)).at("Swarm");
         return new SwarmFacts(
                 swarm.text("LocalNodeState"),

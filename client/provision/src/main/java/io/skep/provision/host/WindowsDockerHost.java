@@ -1,9 +1,9 @@
 package io.skep.provision.host;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
 import io.skep.provision.ssh.PowerShell;
-import io.skep.provision.ssh.RemoteApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -20,16 +20,16 @@ final class WindowsDockerHost implements HostDriver {
 
     private final PowerShell shell;
     private final InstantSource clock;
-    private final RemoteApi api;
+    private final ApiClient api;
 
     WindowsDockerHost(PowerShell shell, InstantSource clock) {
         this.shell = shell;
         this.clock = clock;
-        this.api = new RemoteApi(() -> shell.open("docker --host npipe:////./pipe/docker_engine system dial-stdio"));
+        this.api = HostApis.overSsh(() -> shell.open("docker --host npipe:////./pipe/docker_engine system dial-stdio"));
     }
 
     @Override
-    public RemoteApi api() {
+    public ApiClient api() {
         return api;
     }
 

@@ -142,7 +142,7 @@ final class ClusterPlannerTest {
                         .toList(),
                 Map.of(Subnet.parse("10.0.0.0/24"), "ingress"),
                 "pinned",
-                new JsonView(null),
+                JsonView.EMPTY,
                 false);
     }
 

@@ -9,9 +9,13 @@ import io.skep.engine.Engine;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.volume.Volumes;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
+import io.skep.http.EngineConnection;
 import io.skep.image.ImageProgress;
 import io.skep.image.Images;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +37,7 @@ final class DockerDataCopy {
     /** Copies the images that are missing. Docker must be running. */
     static void images(Engine engine) throws IOException, InterruptedException {
         Images images = engine.images();
-        for (JsonView image : LocalApi.get("/images/json").list()) {
+        for (JsonView image : LocalApi.client().get("/images/json").list()) {
             String id = image.text("Id");
             List<String> names = Stream.concat(image.list("RepoTags").stream(), image.list("RepoDigests").stream())
                     .map(JsonView::text)
@@ -64,13 +68,16 @@ final class DockerDataCopy {
     /** Returns the image's ID or name here; with Docker's containerd image store the ID is another one. */
     private static String load(Images images, String id) throws IOException, InterruptedException {
         List<String> loaded = new ArrayList<>();
-        LocalApi.download(
-                "/images/" + id + "/get",
-                archive -> images.load(archive, List.of(), progress -> {
-                    if (progress instanceof ImageProgress.Output(String line) && line.startsWith("Loaded image")) {
-                        loaded.add(line.substring(line.indexOf(": ") + 2).strip());
-                    }
-                }));
+        ApiClient api = LocalApi.client();
+        try (EngineConnection connection = api.connect()) {
+            InputStream archive = api.stream(connection, ApiRequest.get("/images/" + id + "/get"))
+                    .bodyStream();
+            images.load(archive, List.of(), progress -> {
+                if (progress instanceof ImageProgress.Output(String line) && line.startsWith("Loaded image")) {
+                    loaded.add(line.substring(line.indexOf(": ") + 2).strip());
+                }
+            });
+        }
         if (loaded.isEmpty()) {
             throw new IOException("Docker's archive contains no image");
         }

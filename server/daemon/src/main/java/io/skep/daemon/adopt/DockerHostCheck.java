@@ -96,7 +96,7 @@ final class DockerHostCheck {
     }
 
     private void checkData(Path dataRoot) throws IOException {
-        JsonView usage = LocalApi.get("/system/df");
+        JsonView usage = LocalApi.client().get("/system/df");
         for (JsonView container : usage.list("Containers")) {
             if (container.text("State").equals("running")
                     && container.text("Labels", "com.docker.swarm.task.id").isEmpty()) {

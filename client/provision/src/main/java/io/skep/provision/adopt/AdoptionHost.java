@@ -122,7 +122,8 @@ final class AdoptionHost {
     void install() throws IOException {
         HostFacts facts = skep.observe();
         SkepPackage file = Objects.requireNonNull(uploaded);
-        if (facts.daemon().interrupted() || !facts.daemon().build().equals(file.build())) {
+        if (facts.daemon().installation().interrupted()
+                || !facts.daemon().installation().build().equals(file.build())) {
             skep.install(file, facts.machine().missingPackages());
         }
         skep.commit();

@@ -7,35 +7,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * The observed installation and files of the daemon that a host is meant to run.
  *
- * @param build Skep's build or Docker's version; empty if it is not installed
- * @param home Skep's directory; empty for Docker
- * @param interrupted whether an installation or upgrade of Skep has begun and not ended
- * @param canRollBack whether the version before that upgrade is still there
+ * @param settings the content of {@code daemon.json}
  * @param managed see {@link DaemonFiles#managed}
- * @param certificateDirectory with a separator at its end
- * @param certificateDigest the SHA-256 of the CA, the certificate and the key in that directory, concatenated, in hex
- * @param clientCa the content of the file that {@code tlscacert} names
- * @param swarmCa the root certificate of the swarm that the host is in; empty if it is in none
- * @param localListeners the API addresses that must stay in {@code hosts}, such as {@code fd://}
- * @param command the command line of Docker's systemd unit; otherwise empty
- * @param restartPending whether the files may be newer than the running daemon
  */
 public record DaemonFacts(
-        String build,
-        String home,
-        boolean interrupted,
-        boolean canRollBack,
-        JsonView settings,
-        JsonView managed,
-        String certificateDirectory,
-        String certificateDigest,
-        String clientCa,
-        String swarmCa,
-        List<String> localListeners,
-        String command,
-        boolean restartPending) {
+        Installation installation, JsonView settings, JsonView managed, TlsFiles tls, SystemService service) {
+    /**
+     * The installed software.
+     *
+     * @param build Skep's build or Docker's version; empty if it is not installed
+     * @param home Skep's directory; empty for Docker
+     * @param interrupted whether an installation or upgrade of Skep is unfinished
+     * @param canRollBack whether the version before that upgrade still exists
+     */
+    public record Installation(String build, String home, boolean interrupted, boolean canRollBack) {}
+
+    /**
+     * The certificates on the host.
+     *
+     * @param directory contains the API certificates; ends with a separator
+     * @param digest the SHA-256 of the CA, the certificate and the key in that directory, concatenated, in hex
+     * @param clientCa the content of the file that {@code tlscacert} names
+     * @param swarmCa the root certificate of the host's swarm; empty if it is not in a swarm
+     */
+    public record TlsFiles(String directory, String digest, String clientCa, String swarmCa) {}
+
+    /**
+     * The daemon's systemd unit or Windows service.
+     *
+     * @param command Docker's command line; empty for Skep
+     * @param localListeners the API addresses that must stay in {@code hosts}, such as {@code fd://}
+     * @param restartPending whether the files may be newer than the running daemon
+     */
+    public record SystemService(String command, List<String> localListeners, boolean restartPending) {}
+
     public boolean isInstalled() {
-        return !build.isEmpty();
+        return !installation.build().isEmpty();
     }
 
     /** Returns a setting of {@code daemon.json}, or null. */

@@ -1,5 +1,6 @@
 package io.skep.provision.host;
 
+import io.skep.http.JsonText;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -15,4 +16,12 @@ public record DaemonFiles(
         Map<String, @Nullable Object> managed,
         String ca,
         String certificate,
-        String key) {}
+        String key) {
+    String settingsText() {
+        return JsonText.indented(settings) + "\n";
+    }
+
+    String managedText() {
+        return managed.isEmpty() ? "" : JsonText.indented(managed);
+    }
+}

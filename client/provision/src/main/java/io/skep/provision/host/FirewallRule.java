@@ -1,5 +1,8 @@
 package io.skep.provision.host;
 
+import java.util.List;
+import java.util.stream.Collectors;
+
 /**
  * A rule that allows inbound traffic.
  *
@@ -8,4 +11,11 @@ package io.skep.provision.host;
  */
 public record FirewallRule(String source, int port, String protocol) {
     public static final String ANY = "any";
+
+    /** Formats rules for the firewall scripts, one per line. */
+    static String lines(List<FirewallRule> rules) {
+        return rules.stream()
+                .map(rule -> rule.source() + " " + rule.port() + " " + rule.protocol())
+                .collect(Collectors.joining("\n"));
+    }
 }

@@ -1,7 +1,6 @@
 package io.skep.provision.host;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,7 +34,7 @@ public final class GlusterHost {
 
     /** Reads the host's state, and changes nothing. */
     public Facts observe(String mountPoint) throws IOException {
-        FactLines lines = new FactLines(host.run(Map.of("MOUNT", mountPoint), "storage-facts"));
+        FactLines lines = new FactLines(host.run(LinuxScript.storageFacts(mountPoint)));
         return new Facts(
                 lines.all("missing-package"),
                 lines.has("server"),
@@ -48,7 +47,7 @@ public final class GlusterHost {
 
     /** Installs packages. With a brick directory, also creates that and starts glusterd. */
     public void install(List<String> packages, String brick) throws IOException {
-        host.run(Map.of("PACKAGES", String.join(" ", packages), "BRICK", brick), "packages", "storage-install");
+        host.run(LinuxScript.installStorage(packages, brick));
     }
 
     /** Returns the rules that let clients reach glusterd and the bricks, whose ports it picks at each start. */
@@ -61,14 +60,12 @@ public final class GlusterHost {
 
     /** Adds the result of {@link #firewallRules} to the active firewall. */
     public void openFirewall(String firewall, String link, String rules) throws IOException {
-        host.run(Map.of("FIREWALL", firewall, "LINK", link, "RULES", rules), "firewall", "storage-firewall");
+        host.run(LinuxScript.openStorageFirewall(firewall, link, rules));
     }
 
     /** Creates the volume unless it exists, sets its options and starts it. */
     public void startVolume(List<String> bricks, Map<String, String> options) throws IOException {
-        List<String> lines = new ArrayList<>();
-        options.forEach((name, value) -> lines.add(name + " " + value));
-        host.run(Map.of("BRICKS", String.join(" ", bricks), "OPTIONS", String.join("\n", lines)), "storage-volume");
+        host.run(LinuxScript.startStorageVolume(bricks, options));
     }
 
     /**
@@ -100,11 +97,11 @@ public final class GlusterHost {
 
     /** Installs the result of {@link #service}, and waits for the mount. */
     public void mount(String service, String mountPoint) throws IOException {
-        host.run(Map.of("SERVICE", service, "MOUNT", mountPoint), "storage-mount");
+        host.run(LinuxScript.mountStorage(service, mountPoint));
     }
 
     /** Unmounts the volume and removes its unit, if the host has one. */
     public void unmount() throws IOException {
-        host.run(Map.of(), "storage-remove");
+        host.run(LinuxScript.unmountStorage());
     }
 }

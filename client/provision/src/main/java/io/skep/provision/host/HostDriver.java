@@ -21,7 +21,7 @@ public interface HostDriver {
 
     /**
      * Replaces the daemon's files. If the daemon then does not start, the previous ones are put back. Until a restart
-     * has succeeded, {@link DaemonFacts#restartPending} is set.
+     * has succeeded, {@link DaemonFacts.SystemService#restartPending} is set.
      */
     void configure(HostFacts facts, DaemonFiles files, boolean restart) throws IOException;
 

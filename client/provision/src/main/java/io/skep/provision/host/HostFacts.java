@@ -11,7 +11,9 @@ public record HostFacts(
         MachineFacts machine, DaemonFacts daemon, @Nullable SwarmFacts swarm) {
     /** Returns whether the host is in a swarm, also if its daemon is stopped. */
     public boolean isMember() {
-        return swarm == null ? !daemon.swarmCa().isEmpty() : !swarm.state().equals("inactive");
+        return swarm == null
+                ? !daemon.tls().swarmCa().isEmpty()
+                : !swarm.state().equals("inactive");
     }
 
     /** Returns the node ID, or nothing if it is not known. */

@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class LinuxDockerHost extends LinuxHost {
     public LinuxDockerHost(RootShell shell, InstantSource clock) {
-        super(shell, clock, "docker", "docker", "exec docker --host unix:///var/run/docker.sock system dial-stdio\n");
+        super(shell, clock, LinuxDaemon.DOCKER, "exec docker --host unix:///var/run/docker.sock system dial-stdio\n");
     }
 
     @Override
@@ -22,8 +22,8 @@ public final class LinuxDockerHost extends LinuxHost {
 
     @Override
     String dropIn(DaemonFacts daemon, DaemonFiles files) {
-        String command = DockerCommand.withoutApiFlags(daemon.command());
-        return files.managed().isEmpty() || command.equals(daemon.command())
+        String command = DockerCommand.withoutApiFlags(daemon.service().command());
+        return files.managed().isEmpty() || command.equals(daemon.service().command())
                 ? ""
                 : "# From skep cluster apply: the listen addresses are in daemon.json.\n[Service]\nExecStart=\nExecStart="
                         + command + "\n";

@@ -2,40 +2,35 @@ package io.skep.provision.host;
 
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
-import io.skep.http.JsonText;
 import io.skep.provision.ssh.RootShell;
+import io.skep.provision.ssh.SshProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /** A Linux host with systemd: what Skep and Docker Engine have in common there. */
 public abstract sealed class LinuxHost implements HostDriver permits SkepHost, LinuxDockerHost {
     /** Covers the wait for a script of an interrupted run, and an installation on a slow board. */
-    static final Duration TIMEOUT = Duration.ofMinutes(40);
+    private static final Duration TIMEOUT = Duration.ofMinutes(40);
 
     private final RootShell shell;
     private final InstantSource clock;
-    private final String unit;
-    private final String directoryName;
+    private final LinuxDaemon daemon;
     private final ApiClient api;
 
     /**
      * Creates a driver.
      *
-     * @param directoryName of the daemon in {@code /etc} and {@code /var/lib}
      * @param dial a script that connects its input and output to the daemon's socket
      */
-    LinuxHost(RootShell shell, InstantSource clock, String unit, String directoryName, String dial) {
+    LinuxHost(RootShell shell, InstantSource clock, LinuxDaemon daemon, String dial) {
         this.shell = shell;
         this.clock = clock;
-        this.unit = unit;
-        this.directoryName = directoryName;
+        this.daemon = daemon;
         this.api = HostApis.overSsh(() -> shell.open(HostScripts.load() + dial, Map.of()));
     }
 
@@ -49,19 +44,12 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         return api;
     }
 
-    final Map<String, String> variables(Map<String, String> more) {
-        Map<String, String> all = new HashMap<>(more);
-        all.put("UNIT", unit);
-        all.put("CONFIG_DIR", "/etc/" + directoryName);
-        return all;
+    final String run(LinuxScript script) throws IOException {
+        return run(script, SshProcess.NO_INPUT);
     }
 
-    final String run(Map<String, String> variables, String... scripts) throws IOException {
-        return shell.run(HostScripts.load(scripts), variables(variables), TIMEOUT);
-    }
-
-    final String dataRoot(JsonView settings) {
-        return settings.text("data-root").startsWith("/") ? settings.text("data-root") : "/var/lib/" + directoryName;
+    final String run(LinuxScript script, SshProcess.Input input) throws IOException {
+        return shell.run(script.text(), script.variables(daemon), input, TIMEOUT);
     }
 
     /** Returns the API addresses that the daemon's unit provides. */
@@ -73,27 +61,27 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
     @Override
     public final HostFacts observe() throws IOException {
         MachineFacts machine = observeMachine(shell, clock);
-        String file = "/etc/" + directoryName + "/daemon.json";
-        JsonView settings =
-                FactLines.jsonObject(file, run(Map.of("FILE", file), "read").getBytes(StandardCharsets.ISO_8859_1));
-        FactLines lines = new FactLines(
-                run(Map.of("CLIENT_CA", settings.text("tlscacert"), "DATA_ROOT", dataRoot(settings)), "daemon"));
-        DaemonFacts daemon = new DaemonFacts(
-                lines.text("build"),
-                lines.text("home"),
-                lines.has("interrupted"),
-                lines.has("previous"),
-                settings,
-                FactLines.jsonObject("/var/lib/skep-cluster/" + unit + ".json", lines.bytes("managed")),
-                "/etc/" + directoryName + "/certs/",
+        DaemonFacts facts = observeDaemon();
+        // A connection would start a stopped daemon, through its socket unit.
+        boolean running = machine.runningUnits().contains(daemon.unit());
+        return new HostFacts(machine, facts, running ? SwarmFacts.tryRead(api) : null);
+    }
+
+    private DaemonFacts observeDaemon() throws IOException {
+        JsonView settings = FactLines.jsonObject(
+                daemon.settingsFile(), run(LinuxScript.readSettings(daemon)).getBytes(StandardCharsets.ISO_8859_1));
+        FactLines lines = new FactLines(run(LinuxScript.daemonFacts(daemon, settings)));
+        var installation = new DaemonFacts.Installation(
+                lines.text("build"), lines.text("home"), lines.has("interrupted"), lines.has("previous"));
+        JsonView managed = FactLines.jsonObject(daemon.managedKeysFile(), lines.bytes("managed"));
+        var tls = new DaemonFacts.TlsFiles(
+                daemon.certificateDirectory(),
                 FactLines.word(lines.text("certificates"), 0),
                 lines.file("client-ca"),
-                lines.file("swarm-ca"),
-                localListeners(lines.text("command")),
-                lines.text("command"),
-                lines.has("restart"));
-        // A connection would start a stopped daemon, through its socket unit.
-        return new HostFacts(machine, daemon, machine.runningUnits().contains(unit) ? SwarmFacts.tryRead(api) : null);
+                lines.file("swarm-ca"));
+        String command = lines.text("command");
+        var service = new DaemonFacts.SystemService(command, localListeners(command), lines.has("restart"));
+        return new DaemonFacts(installation, settings, managed, tls, service);
     }
 
     static MachineFacts observeMachine(RootShell shell, InstantSource clock) throws IOException {
@@ -117,30 +105,17 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
 
     @Override
     public final void openFirewall(HostFacts facts, String link, List<FirewallRule> rules) throws IOException {
-        String lines = rules.stream()
-                .map(rule -> rule.source() + " " + rule.port() + " " + rule.protocol())
-                .collect(Collectors.joining("\n"));
-        run(Map.of("FIREWALL", facts.machine().firewall(), "LINK", link, "RULES", lines), "firewall");
+        run(LinuxScript.openFirewall(facts.machine(), link, rules));
     }
 
     @Override
     public final void configure(HostFacts facts, DaemonFiles files, boolean restart) throws IOException {
         api.close();
-        run(
-                Map.of(
-                        "CA", files.ca(),
-                        "CERTIFICATE", files.certificate(),
-                        "KEY", files.key(),
-                        "DAEMON_JSON", JsonText.indented(files.settings()) + "\n",
-                        "MANAGED", files.managed().isEmpty() ? "" : JsonText.indented(files.managed()),
-                        "DROP_IN", dropIn(facts.daemon(), files),
-                        "RESTART", restart ? "yes" : ""),
-                "configure");
+        run(LinuxScript.configure(files, dropIn(facts.daemon(), files), restart));
     }
 
     @Override
     public final String request(String address, int port, String line) throws IOException {
-        return run(Map.of("ADDRESS", address, "PORT", Integer.toString(port), "LINE", line), "request")
-                .strip();
+        return run(LinuxScript.request(address, port, line)).strip();
     }
 }

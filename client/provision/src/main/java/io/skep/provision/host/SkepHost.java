@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 
 /**
  * A Linux host that runs Skep. An installation or upgrade is {@link #upload}, {@link #install}, and then either
@@ -20,7 +19,7 @@ public final class SkepHost extends LinuxHost {
             """;
 
     public SkepHost(RootShell shell, InstantSource clock) {
-        super(shell, clock, "skepd", "skep", DIAL);
+        super(shell, clock, LinuxDaemon.SKEP, DIAL);
     }
 
     @Override
@@ -35,11 +34,7 @@ public final class SkepHost extends LinuxHost {
 
     /** Copies a package to the host, where it changes nothing yet. */
     public void upload(SkepPackage file) throws IOException {
-        var _ = shell().run(
-                        HostScripts.load("upload"),
-                        variables(Map.of("FORMAT", file.format(), "SHA256", file.sha256())),
-                        out -> Files.copy(file.path(), out),
-                        TIMEOUT);
+        run(LinuxScript.upload(file), out -> Files.copy(file.path(), out));
     }
 
     /**
@@ -49,41 +44,34 @@ public final class SkepHost extends LinuxHost {
      */
     public void install(SkepPackage file, List<String> dependencies) throws IOException {
         api().close();
-        run(
-                Map.of("FORMAT", file.format(), "BUILD", file.build(), "PACKAGES", String.join(" ", dependencies)),
-                "packages",
-                "install");
+        run(LinuxScript.install(file, dependencies));
     }
 
     /** Ends an installation, and deletes the previous version. */
     public void commit() throws IOException {
-        run(Map.of(), "commit");
+        run(LinuxScript.commit());
     }
 
     /** Returns to the version before {@link #install}. */
     public void rollBack() throws IOException {
         api().close();
-        run(Map.of(), "rollback");
+        run(LinuxScript.rollBack());
     }
 
     /** Installs some of {@link MachineFacts#missingPackages}. */
     public void installDependencies(List<String> dependencies) throws IOException {
-        var _ = shell().run(
-                        HostScripts.load("packages") + "lock\ninstall_dependencies\n",
-                        variables(Map.of("PACKAGES", String.join(" ", dependencies))),
-                        TIMEOUT);
+        run(LinuxScript.installDependencies(dependencies));
     }
 
     /** Returns a tar.gz of a manager's swarm directory, for a version that cannot make a backup. */
     public byte[] copyState(HostFacts facts) throws IOException {
-        return run(Map.of("DATA_ROOT", dataRoot(facts.daemon().settings())), "copy-state")
-                .getBytes(StandardCharsets.ISO_8859_1);
+        return run(LinuxScript.copyState(facts.daemon())).getBytes(StandardCharsets.ISO_8859_1);
     }
 
     @Override
     public void reset(HostFacts facts, DaemonFiles original, boolean volumes) throws IOException {
         api().close();
-        run(Map.of("DATA_ROOT", dataRoot(facts.daemon().settings()), "VOLUMES", volumes ? "yes" : ""), "uninstall");
+        run(LinuxScript.uninstall(facts.daemon(), volumes));
         if (!facts.daemon().managed().fields().isEmpty()) {
             configure(facts, original, false);
         }

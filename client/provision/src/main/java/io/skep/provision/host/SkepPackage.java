@@ -123,7 +123,7 @@ public final class SkepPackage {
      * and then the Debian package.
      */
     public static @Nullable SkepPackage choose(List<SkepPackage> packages, HostFacts facts) {
-        String home = facts.daemon().home();
+        String home = facts.daemon().installation().home();
         SkepPackage best = null;
         for (SkepPackage candidate : packages) {
             boolean deb = candidate.format().equals("deb");

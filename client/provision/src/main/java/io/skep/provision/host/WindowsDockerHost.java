@@ -2,14 +2,12 @@ package io.skep.provision.host;
 
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
-import io.skep.http.JsonText;
 import io.skep.provision.ssh.PowerShell;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * A Windows host that runs Docker Engine as the service {@code docker}. dockerd does not start if a setting is both a
@@ -49,19 +47,19 @@ final class WindowsDockerHost implements HostDriver {
         FactLines lines = new FactLines(run(
                 "daemon", Map.of("CLIENT_CA", settings.text("tlscacert"), "DATA_ROOT", settings.text("data-root"))));
         DaemonFacts daemon = new DaemonFacts(
-                lines.text("build"),
-                "",
-                false,
-                false,
+                new DaemonFacts.Installation(
+                        lines.text("build"), /* home= */ "", /* interrupted= */ false, /* canRollBack= */ false),
                 settings,
                 FactLines.jsonObject("skep-cluster\\docker.json beside daemon.json", lines.bytes("managed")),
-                lines.text("certificate-directory"),
-                lines.text("certificates"),
-                lines.file("client-ca"),
-                lines.file("swarm-ca"),
-                DockerCommand.localListeners(lines.text("command"), ownPipe(settings)),
-                lines.text("command"),
-                lines.has("restart"));
+                new DaemonFacts.TlsFiles(
+                        lines.text("certificate-directory"),
+                        lines.text("certificates"),
+                        lines.file("client-ca"),
+                        lines.file("swarm-ca")),
+                new DaemonFacts.SystemService(
+                        lines.text("command"),
+                        DockerCommand.localListeners(lines.text("command"), ownPipe(settings)),
+                        lines.has("restart")));
         return new HostFacts(
                 machine, daemon, machine.runningUnits().contains("docker") ? SwarmFacts.tryRead(api) : null);
     }
@@ -77,16 +75,13 @@ final class WindowsDockerHost implements HostDriver {
 
     @Override
     public void openFirewall(HostFacts facts, String link, List<FirewallRule> rules) throws IOException {
-        String lines = rules.stream()
-                .map(rule -> rule.source() + " " + rule.port() + " " + rule.protocol())
-                .collect(Collectors.joining("\n"));
-        run("firewall", Map.of("RULES", lines));
+        run("firewall", Map.of("RULES", FirewallRule.lines(rules)));
     }
 
     @Override
     public void configure(HostFacts facts, DaemonFiles files, boolean restart) throws IOException {
         api.close();
-        String original = facts.daemon().command();
+        String original = facts.daemon().service().command();
         String command = files.managed().isEmpty() ? original : DockerCommand.withoutApiFlags(original);
         run(
                 "configure",
@@ -98,9 +93,9 @@ final class WindowsDockerHost implements HostDriver {
                         "KEY",
                         files.key(),
                         "DAEMON_JSON",
-                        JsonText.indented(files.settings()) + "\n",
+                        files.settingsText(),
                         "MANAGED",
-                        files.managed().isEmpty() ? "" : JsonText.indented(files.managed()),
+                        files.managedText(),
                         "COMMAND",
                         command,
                         "ORIGINAL_COMMAND",

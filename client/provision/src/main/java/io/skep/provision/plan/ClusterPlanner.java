@@ -78,7 +78,7 @@ public final class ClusterPlanner {
 
     /** Returns whether a host that is in a swarm, but is no node of the cluster, is in another one. */
     static boolean isForeign(HostFacts facts, ClusterFacts cluster) {
-        String root = facts.daemon().swarmCa().strip();
+        String root = facts.daemon().tls().swarmCa().strip();
         return root.isEmpty()
                 ? !facts.nodeId().isEmpty()
                 : !root.contains(cluster.rootCa().strip());
@@ -110,7 +110,7 @@ public final class ClusterPlanner {
                     name
                             + ": it is in a swarm whose managers are not in the file; add them, or run docker swarm leave there");
         }
-        String ca = facts.daemon().clientCa();
+        String ca = facts.daemon().tls().clientCa();
         if (!ca.isBlank() && !options.replaceCa() && !local.isOwnCa().test(ca)) {
             problems.add(
                     name + ": its API trusts a CA that is not on this computer; name that CA's directory with --certs,"
@@ -119,10 +119,11 @@ public final class ClusterPlanner {
         SkepPackage file = host.skepPackage();
         if (file != null
                 && !options.downgrade()
-                && !facts.daemon().interrupted()
-                && SkepPackage.isOlder(file.build(), facts.daemon().build())) {
+                && !facts.daemon().installation().interrupted()
+                && SkepPackage.isOlder(
+                        file.build(), facts.daemon().installation().build())) {
             problems.add(name + ": " + file.path() + " is older than the installed build "
-                    + facts.daemon().build() + "; use a newer package, or --downgrade");
+                    + facts.daemon().installation().build() + "; use a newer package, or --downgrade");
         }
     }
 

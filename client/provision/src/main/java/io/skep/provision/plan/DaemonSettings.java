@@ -71,16 +71,16 @@ public record DaemonSettings(Map<String, @Nullable Object> values, Map<String, @
 
         wanted.put("hosts", listeners(merged, daemon));
         wanted.put("tlsverify", true);
-        wanted.put("tlscacert", daemon.certificateDirectory() + "ca.pem");
-        wanted.put("tlscert", daemon.certificateDirectory() + "server-cert.pem");
-        wanted.put("tlskey", daemon.certificateDirectory() + "server-key.pem");
+        wanted.put("tlscacert", daemon.tls().directory() + "ca.pem");
+        wanted.put("tlscert", daemon.tls().directory() + "server-cert.pem");
+        wanted.put("tlskey", daemon.tls().directory() + "server-key.pem");
         if (values.containsKey("tls")) {
             wanted.put("tls", true);
         }
         Map<String, @Nullable Object> logOptions = merged.fields("log-opts");
         if (merged.text("log-driver").matches("|json-file")
                 && !logOptions.containsKey("max-size")
-                && !daemon.command().contains("--log-")) {
+                && !daemon.service().command().contains("--log-")) {
             logOptions.put("max-size", "10m");
             logOptions.putIfAbsent("max-file", "3");
             wanted.put("log-opts", logOptions);
@@ -94,10 +94,10 @@ public record DaemonSettings(Map<String, @Nullable Object> values, Map<String, @
     private static List<String> listeners(JsonView merged, DaemonFacts daemon) {
         Set<String> hosts = new LinkedHashSet<>();
         merged.list("hosts").forEach(host -> hosts.add(host.text()));
-        if (daemon.localListeners().contains("fd://")) {
+        if (daemon.service().localListeners().contains("fd://")) {
             hosts.removeIf(host -> host.matches("unix://(/var)?/run/docker\\.sock"));
         }
-        hosts.addAll(daemon.localListeners());
+        hosts.addAll(daemon.service().localListeners());
         if (hosts.stream().noneMatch(host -> host.matches("tcp://(?!127\\.|localhost|\\[::1]).+:" + API_PORT))) {
             hosts.removeIf(host -> host.matches("tcp://.*:" + API_PORT));
             hosts.add("tcp://0.0.0.0:" + API_PORT);

@@ -113,8 +113,8 @@ final class HostChecks {
         DaemonFacts daemon = host.facts().daemon();
         if (!daemon.isInstalled()) {
             add(host, "Docker Engine is not installed as a service; install it, or set \"engine: skep\"");
-        } else if (isBelow(daemon.build(), 20, 10)) {
-            add(host, "Docker Engine " + daemon.build() + " is too old: a worker needs 20.10 or newer");
+        } else if (isBelow(daemon.installation().build(), 20, 10)) {
+            add(host, "Docker Engine " + daemon.installation().build() + " is too old: a worker needs 20.10 or newer");
         }
         if (host.facts().machine().runningUnits().contains("skepd")
                 && !host.facts().machine().runningUnits().contains("docker")) {

@@ -139,17 +139,18 @@ final class HostPlanner {
     private static void planSoftware(
             HostFacts facts, @Nullable SkepPackage file, List<String> dependencies, Map<HostStep, String> steps) {
         DaemonFacts daemon = facts.daemon();
+        DaemonFacts.Installation installed = daemon.installation();
         String name = file == null ? "Skep" : file.path().getFileName() + " (build " + file.build() + ")";
         String with = dependencies.isEmpty() ? "" : " with " + String.join(", ", dependencies);
-        if (daemon.interrupted() && daemon.canRollBack() && facts.swarm() == null) {
+        if (installed.interrupted() && installed.canRollBack() && facts.swarm() == null) {
             steps.put(HostStep.ROLL_BACK, "roll back the interrupted upgrade, and try it again");
-        } else if (!daemon.isInstalled() || (daemon.interrupted() && !daemon.canRollBack())) {
+        } else if (!daemon.isInstalled() || (installed.interrupted() && !installed.canRollBack())) {
             steps.put(HostStep.INSTALL, "install " + name + with);
-        } else if (daemon.interrupted() || (file != null && !file.build().equals(daemon.build()))) {
+        } else if (installed.interrupted() || (file != null && !file.build().equals(installed.build()))) {
             steps.put(
                     HostStep.UPGRADE,
-                    (daemon.interrupted() ? "finish the upgrade" : "upgrade from build " + daemon.build()) + " to "
-                            + name + with);
+                    (installed.interrupted() ? "finish the upgrade" : "upgrade from build " + installed.build())
+                            + " to " + name + with);
         } else if (!dependencies.isEmpty()) {
             steps.put(HostStep.DEPENDENCIES, "install " + String.join(", ", dependencies));
         }
@@ -167,7 +168,7 @@ final class HostPlanner {
                 local.certificates().get(facts.machine().safeName());
         if (certificate == null
                 || !certificate.addresses().containsAll(names)
-                || !certificate.digest().equals(daemon.certificateDigest())) {
+                || !certificate.digest().equals(daemon.tls().digest())) {
             parts.add("install a certificate for " + String.join(", ", names));
         }
         Set<String> keys = settings.changedKeys(daemon);
@@ -175,7 +176,8 @@ final class HostPlanner {
             parts.add("change " + String.join(", ", keys) + " in daemon.json");
         }
         boolean stopped = facts.swarm() == null;
-        if (!steps.containsKey(HostStep.INSTALL) && (!parts.isEmpty() || daemon.restartPending() || stopped)) {
+        if (!steps.containsKey(HostStep.INSTALL)
+                && (!parts.isEmpty() || daemon.service().restartPending() || stopped)) {
             parts.add((stopped ? "start " : "restart ")
                     + (host.runsSkep() ? "skepd" : stopped ? "Docker" : "Docker, which stops its containers"));
         }

@@ -90,19 +90,11 @@ final class ClusterPlannerTest {
                             Set.of(),
                             running),
                     new DaemonFacts(
-                            build,
-                            "",
-                            false,
-                            false,
+                            new DaemonFacts.Installation(build, "", false, false),
                             new JsonView(settings),
                             new JsonView(managed),
-                            "/certs/",
-                            "",
-                            clientCa,
-                            swarmCa,
-                            List.of("fd://"),
-                            "",
-                            false),
+                            new DaemonFacts.TlsFiles("/certs/", "", clientCa, swarmCa),
+                            new DaemonFacts.SystemService("", List.of("fd://"), false)),
                     swarm);
         }
     }

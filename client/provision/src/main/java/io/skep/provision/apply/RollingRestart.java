@@ -44,10 +44,7 @@ final class RollingRestart {
         hosts.manager().raiseHeartbeat();
         try {
             while (!left.isEmpty()) {
-                List<ClusterNode> nodes = hosts.manager().nodes();
-                HostPlan next = left.stream()
-                        .min(Comparator.comparingInt(host -> rank(host, nodes)))
-                        .orElseThrow();
+                HostPlan next = next(left, hosts.manager().nodes());
                 left.remove(next);
                 all.stream()
                         .filter(other -> !other.equals(next)
@@ -77,6 +74,13 @@ final class RollingRestart {
 
     static boolean needsRestart(HostPlan host) {
         return host.node() != null && (host.has(HostStep.UPGRADE) || host.has(HostStep.CONFIGURE));
+    }
+
+    /** Picks the host to restart next: unreachable managers first, then followers, the leader, and the workers. */
+    static HostPlan next(List<HostPlan> left, List<ClusterNode> nodes) {
+        return left.stream()
+                .min(Comparator.comparingInt(host -> rank(host, nodes)))
+                .orElseThrow();
     }
 
     private static int rank(HostPlan host, List<ClusterNode> nodes) {
@@ -133,25 +137,27 @@ final class RollingRestart {
 
     /** Waits until the other managers have a quorum without this one. With one or two they never have. */
     private void awaitSpareManager(HostPlan host) throws IOException {
-        HostTasks.await(timeout, () -> {
-            List<ClusterNode> managers = hosts.manager().nodes().stream()
-                    .filter(ClusterNode::raftMember)
-                    .toList();
-            List<ClusterNode> others = managers.stream()
-                    .filter(node -> !node.id().equals(host.facts().nodeId()))
-                    .toList();
-            List<String> missing = others.stream()
-                    .filter(node -> !node.reachable())
-                    .map(ClusterNode::hostname)
-                    .toList();
-            boolean safe = others.size() == managers.size()
-                    || missing.isEmpty()
-                    || others.size() - missing.size() > managers.size() / 2;
-            return safe
-                    ? ""
-                    : "a restart would break the quorum, because these managers are unreachable: "
-                            + String.join(", ", missing);
-        });
+        HostTasks.await(timeout, () -> quorumProblem(host, hosts.manager().nodes()));
+    }
+
+    /** Returns why the host must not restart now, or an empty string. */
+    static String quorumProblem(HostPlan host, List<ClusterNode> nodes) {
+        List<ClusterNode> managers =
+                nodes.stream().filter(ClusterNode::raftMember).toList();
+        List<ClusterNode> others = managers.stream()
+                .filter(node -> !node.id().equals(host.facts().nodeId()))
+                .toList();
+        List<String> missing = others.stream()
+                .filter(node -> !node.reachable())
+                .map(ClusterNode::hostname)
+                .toList();
+        boolean safe = others.size() == managers.size()
+                || missing.isEmpty()
+                || others.size() - missing.size() > managers.size() / 2;
+        return safe
+                ? ""
+                : "a restart would break the quorum, because these managers are unreachable: "
+                        + String.join(", ", missing);
     }
 
     private void awaitHealthy(HostPlan host) throws IOException {

@@ -4,6 +4,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -351,7 +352,7 @@ final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<?, ?> log = engine.get(PATH + "/log?tail=" + tail + "&user=" + WhyCommand.urlEncode(user));
+            Map<?, ?> log = engine.get(PATH + "/log?tail=" + tail + "&user=" + ApiRequest.encode(user));
             for (Map<?, ?> entry : JsonFields.objects(log, "Entries")) {
                 terminal.out().println(DaemonClient.json(entry));
             }

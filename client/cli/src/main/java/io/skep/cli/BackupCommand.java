@@ -49,10 +49,6 @@ final class BackupCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    static String describeSnapshot(Map<?, ?> snapshot) {
-        return "snapshot " + JsonFields.text(snapshot, "Snapshot") + " of " + JsonFields.text(snapshot, "Time");
-    }
-
     private static StateBackup read(Path file, BackupKeyOptions keys, CommandContext terminal) throws IOException {
         byte[] content = keys.decrypt(file, terminal);
         return BackupKeyOptions.naming(file, () -> StateBackup.decode(new ByteArrayInputStream(content)));

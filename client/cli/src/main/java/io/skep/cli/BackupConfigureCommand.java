@@ -104,7 +104,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
             terminal.out().println("Keep the password outside the cluster: nothing can be restored without it.");
             terminal.out().println("Make the first backup now with: skep backup run");
         }
-        VolumeCommand.printWarnings(terminal, status);
+        ResponseText.printWarnings(terminal, status);
         return CommandLine.ExitCode.OK;
     }
 

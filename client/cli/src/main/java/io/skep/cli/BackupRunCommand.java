@@ -49,7 +49,7 @@ final class BackupRunCommand implements Callable<Integer> {
                                         : "snapshot " + snapshot.substring(0, Math.min(8, snapshot.length()))));
             }
         }
-        VolumeCommand.printWarnings(terminal, response);
+        ResponseText.printWarnings(terminal, response);
         return code;
     }
 }

@@ -60,7 +60,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         printMounts(JsonFields.objects(status, "Mounts"));
         if (!status.containsKey("Mounts")) {
             // Skep 0.2 only warns.
-            VolumeCommand.printWarnings(terminal, status);
+            ResponseText.printWarnings(terminal, status);
         }
         return healthy ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }

@@ -33,7 +33,7 @@ final class ClusterOptions {
     }
 
     SshClient ssh() throws IOException {
-        return new SshClient(sshConfig, ClusterProgress.hasTerminal());
+        return new SshClient(sshConfig, CommandContext.hasTerminal());
     }
 
     HostConnector connector(SshClient ssh, CommandContext terminal) throws IOException {

@@ -4,7 +4,6 @@ import io.skep.common.ControlCharacters;
 import io.skep.provision.apply.ProvisionProgress;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan;
-import java.io.Console;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -26,13 +25,7 @@ final class ClusterProgress implements ProvisionProgress {
         this.out = raw.out();
         this.err = raw.err();
         this.inPlace =
-                hasTerminal() && !raw.environment().getOrDefault("TERM", "dumb").equals("dumb");
-    }
-
-    @SuppressWarnings("SystemConsoleNull")
-    static boolean hasTerminal() {
-        Console console = System.console();
-        return console != null && console.isTerminal();
+                CommandContext.hasTerminal() && !raw.environment().getOrDefault("TERM", "dumb").equals("dumb");
     }
 
     @Override

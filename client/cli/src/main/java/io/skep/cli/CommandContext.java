@@ -58,4 +58,10 @@ public record CommandContext(
         }
         return answer;
     }
+
+    @SuppressWarnings("SystemConsoleNull")
+    static boolean hasTerminal() {
+        Console console = System.console();
+        return console != null && console.isTerminal();
+    }
 }

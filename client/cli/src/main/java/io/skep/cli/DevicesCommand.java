@@ -3,6 +3,7 @@ package io.skep.cli;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
@@ -33,7 +34,7 @@ final class DevicesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView devices = new JsonView(daemon.get("/nodes/" + WhyCommand.urlEncode(node))).at("Devices");
+        JsonView devices = new JsonView(daemon.get("/nodes/" + ApiRequest.encode(node))).at("Devices");
         if (devices.value() == null) {
             throw new DaemonClient.RequestException("node " + node
                     + " reports no devices: that needs Skep 0.2.0 with a container engine, and Skep managers");

@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -42,7 +43,7 @@ final class JobCommand implements Runnable {
         if (name.isEmpty() || name.contains("/")) {
             throw new DaemonClient.RequestException("invalid job name \"" + name + "\"; see \"skep job ls\"");
         }
-        return PATH + "/" + VolumeCommand.encode(name);
+        return PATH + "/" + ApiRequest.encode(name);
     }
 
     static JsonView findRun(JsonView job, long number) throws IOException {

@@ -182,8 +182,8 @@ final class LostNodeRestore {
             Map<?, ?> response =
                     daemon.post(path + "/restore", Map.of("Node", node.id(), "At", at == null ? "" : at.toString()));
             say("Restored volume " + name + " on node " + node.name() + " from "
-                    + BackupCommand.describeSnapshot(response) + ".");
-            VolumeCommand.printWarnings(terminal, response);
+                    + ResponseText.describeSnapshot(response) + ".");
+            ResponseText.printWarnings(terminal, response);
             if (volume.containsKey("HostPath")) {
                 restoredPaths.add(hostPath);
             }

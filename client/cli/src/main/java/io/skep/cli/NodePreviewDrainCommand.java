@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
         if (node.isEmpty() || node.contains("/")) {
             throw new DaemonClient.RequestException("invalid node name \"" + node + "\"; see \"docker node ls\"");
         }
-        Map<?, ?> preview = daemon.get("/skep/nodes/" + VolumeCommand.encode(node) + "/drain");
+        Map<?, ?> preview = daemon.get("/skep/nodes/" + ApiRequest.encode(node) + "/drain");
         List<List<String>> tasks = new ArrayList<>(List.of(List.of("TASK", "ACTION", "TO", "REASON")));
         for (Map<?, ?> task : JsonFields.objects(preview, "Tasks")) {
             tasks.add(List.of(

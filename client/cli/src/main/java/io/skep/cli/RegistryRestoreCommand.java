@@ -37,7 +37,7 @@ final class RegistryRestoreCommand implements Callable<Integer> {
 
     static void restore(DaemonClient daemon, CommandContext terminal, @Nullable Instant at) throws IOException {
         Map<?, ?> response = daemon.post("/skep/registry/restore", Map.of("At", at == null ? "" : at.toString()));
-        terminal.out().println("Restored the registry's images from " + BackupCommand.describeSnapshot(response) + ".");
-        VolumeCommand.printWarnings(terminal, response);
+        terminal.out().println("Restored the registry's images from " + ResponseText.describeSnapshot(response) + ".");
+        ResponseText.printWarnings(terminal, response);
     }
 }

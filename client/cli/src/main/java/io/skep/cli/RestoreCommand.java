@@ -157,7 +157,7 @@ final class RestoreCommand implements Callable<Integer> {
         Map<?, ?> result = engine.upload(request.toString(), content);
         terminal.out().println("Backup of " + backup.origin());
         JsonFields.texts(result, "Changes").forEach(line -> terminal.out().println("  " + line));
-        VolumeCommand.printWarnings(terminal, result);
+        ResponseText.printWarnings(terminal, result);
         terminal.out()
                 .println(
                         dryRun
@@ -191,8 +191,8 @@ final class RestoreCommand implements Callable<Integer> {
         try {
             Map<?, ?> response = engine.post(
                     "/skep/files/restore", Map.of("At", backup.createdAt().toString()));
-            terminal.out().println("Restored the shipped files from " + BackupCommand.describeSnapshot(response) + ".");
-            VolumeCommand.printWarnings(terminal, response);
+            terminal.out().println("Restored the shipped files from " + ResponseText.describeSnapshot(response) + ".");
+            ResponseText.printWarnings(terminal, response);
         } catch (IOException e) {
             warnAboutFiles(backup, String.valueOf(e.getMessage()));
         }

@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -49,7 +50,7 @@ final class SecretCommand implements Runnable {
             throw new DaemonClient.RequestException(
                     "invalid " + kind + " name \"" + name + "\"; see \"docker " + kind + " ls\"");
         }
-        return "/skep/" + kind + "s/" + VolumeCommand.encode(name);
+        return "/skep/" + kind + "s/" + ApiRequest.encode(name);
     }
 
     @Override

@@ -93,7 +93,7 @@ final class TopCommand implements Callable<Integer> {
         PrintWriter out = raw.escaping().out();
         if (format == OutputFormat.JSON) {
             out.println(DaemonClient.json(daemon.get(PATH + "?tasks=1")));
-        } else if (noStream || !ClusterProgress.hasTerminal()) {
+        } else if (noStream || !CommandContext.hasTerminal()) {
             new UsageTables(daemon.get(PATH), order).lines(Integer.MAX_VALUE).forEach(out::println);
         } else {
             refresh(daemon.get(PATH));

@@ -3,9 +3,8 @@ package io.skep.cli;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.transfer.TransferConnection;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -53,11 +52,7 @@ final class VolumeCommand implements Runnable {
         if (name.isEmpty() || name.contains("/")) {
             throw new DaemonClient.RequestException("invalid volume name \"" + name + "\"; see \"skep volume ls\"");
         }
-        return PATH + "/" + encode(name);
-    }
-
-    static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+        return PATH + "/" + ApiRequest.encode(name);
     }
 
     /** Starts an import or export, and prints the node's progress and warnings. */
@@ -67,10 +62,6 @@ final class VolumeCommand implements Runnable {
                 path,
                 line -> terminal.out().println("  " + line),
                 text -> terminal.err().println("WARNING: " + text));
-    }
-
-    static void printWarnings(CommandContext terminal, Map<?, ?> response) {
-        JsonFields.texts(response, "Warnings").forEach(warning -> terminal.err().println("WARNING: " + warning));
     }
 
     static void printStaleCopies(CommandContext terminal, String name, Map<?, ?> response) {

@@ -4,6 +4,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.transfer.DirectoryUpload;
 import io.skep.cli.transfer.TransferConnection;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ final class VolumeImportCommand implements Callable<Integer> {
                     "\"" + directory + "\" is not a directory on this computer; for one on a node, add --node NODE");
         }
         String path = VolumeCommand.path(name) + "/import";
-        String query = node.isEmpty() ? "?node=" + VolumeCommand.encode(target) : options.queryOn(node);
+        String query = node.isEmpty() ? "?node=" + ApiRequest.encode(target) : options.queryOn(node);
         String receipt;
         try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), path + query)) {
             terminal.out().println("Importing " + directory + " into volume " + name + ".");

@@ -65,7 +65,7 @@ final class VolumeListCommand implements Callable<Integer> {
             copies.forEach(copy -> rows.add(row(volume, copy)));
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
-        VolumeCommand.printWarnings(terminal, response);
+        ResponseText.printWarnings(terminal, response);
         return CommandLine.ExitCode.OK;
     }
 

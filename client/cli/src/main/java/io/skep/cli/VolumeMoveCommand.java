@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -109,7 +110,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
             move = Polling.get(
                     terminal,
                     daemon,
-                    path + "?after=" + VolumeCommand.encode(JsonFields.text(move, "Version")),
+                    path + "?after=" + ApiRequest.encode(JsonFields.text(move, "Version")),
                     "the move");
             if (!JsonFields.text(move, "ID").equals(JsonFields.text(started, "ID"))) {
                 throw new DaemonClient.RequestException(

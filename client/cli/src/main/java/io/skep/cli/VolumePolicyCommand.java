@@ -48,7 +48,7 @@ final class VolumePolicyCommand implements Callable<Integer> {
                 }
             }
         }
-        VolumeCommand.printWarnings(terminal, response);
+        ResponseText.printWarnings(terminal, response);
         return CommandLine.ExitCode.OK;
     }
 }

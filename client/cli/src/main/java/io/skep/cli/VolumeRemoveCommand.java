@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -43,9 +44,9 @@ final class VolumeRemoveCommand implements Callable<Integer> {
         if (node != null && node.isEmpty()) {
             throw new DaemonClient.RequestException("--node is empty; name a node, or omit the option");
         }
-        String query = "?force=" + force + (node == null ? "" : "&node=" + VolumeCommand.encode(node));
+        String query = "?force=" + force + (node == null ? "" : "&node=" + ApiRequest.encode(node));
         for (String name : names) {
-            VolumeCommand.printWarnings(terminal, daemon.delete(VolumeCommand.path(name) + query));
+            ResponseText.printWarnings(terminal, daemon.delete(VolumeCommand.path(name) + query));
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

@@ -55,7 +55,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
                 Map.of("Node", node, "At", at == null ? "" : at.toString(), "Cluster", cluster));
         terminal.out()
                 .println("Restored volume " + name + " on node " + JsonFields.text(response, "Node") + " from "
-                        + BackupCommand.describeSnapshot(response) + ".");
+                        + ResponseText.describeSnapshot(response) + ".");
         return CommandLine.ExitCode.OK;
     }
 
@@ -66,7 +66,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         QueryStringEncoder request = new QueryStringEncoder(VolumeCommand.path(name) + "/restore");
         request.addParam("node", node);
         try {
-            VolumeCommand.printWarnings(terminal, daemon.get(request.toString()));
+            ResponseText.printWarnings(terminal, daemon.get(request.toString()));
             terminal.err().flush();
         } catch (IOException _) {
             // Skep 0.2 has no preview, and the restore itself reports any other cause.

@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ApiRequest;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -29,6 +30,6 @@ final class VolumeTransferOptions {
 
     /** Returns the query that names the directory on a node. */
     String queryOn(String node) {
-        return "?node=" + VolumeCommand.encode(node) + "&path=" + VolumeCommand.encode(directory);
+        return "?node=" + ApiRequest.encode(node) + "&path=" + ApiRequest.encode(directory);
     }
 }

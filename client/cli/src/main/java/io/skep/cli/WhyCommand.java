@@ -8,10 +8,9 @@ import static io.skep.cli.engine.JsonFields.texts;
 
 import io.skep.cli.engine.DaemonClient;
 import io.skep.dashboard.UserErrorText;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -51,13 +50,9 @@ final class WhyCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Map<?, ?> response =
-                engine.get("/skep/why/" + urlEncode(name) + (type.isEmpty() ? "" : "?type=" + urlEncode(type)));
+                engine.get("/skep/why/" + ApiRequest.encode(name) + (type.isEmpty() ? "" : "?type=" + ApiRequest.encode(type)));
         print(response, terminal.out());
         return 0;
-    }
-
-    static String urlEncode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
     static void print(Map<?, ?> response, PrintWriter out) {

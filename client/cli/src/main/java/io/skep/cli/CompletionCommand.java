@@ -1,5 +1,6 @@
 package io.skep.cli;
 
+import io.skep.cli.command.CommandContext;
 import java.util.Iterator;
 import java.util.List;
 import picocli.AutoComplete;

@@ -1,5 +1,26 @@
 package io.skep.cli;
 
+import io.skep.cli.access.AccessCommand;
+import io.skep.cli.backup.BackupCommand;
+import io.skep.cli.backup.RestoreCommand;
+import io.skep.cli.certs.CertsCommand;
+import io.skep.cli.cluster.ClusterCommand;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.config.ConfigCommand;
+import io.skep.cli.dashboard.DashboardCommand;
+import io.skep.cli.doctor.DoctorCommand;
+import io.skep.cli.job.JobCommand;
+import io.skep.cli.net.NetCommand;
+import io.skep.cli.node.DevicesCommand;
+import io.skep.cli.node.NodeCommand;
+import io.skep.cli.node.RebalanceCommand;
+import io.skep.cli.registry.RegistryCommand;
+import io.skep.cli.secret.SecretCommand;
+import io.skep.cli.stack.StackCommand;
+import io.skep.cli.status.StatusCommand;
+import io.skep.cli.status.TopCommand;
+import io.skep.cli.status.WhyCommand;
+import io.skep.cli.volume.VolumeCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;

@@ -2,8 +2,8 @@ package io.skep.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.cli.CommandContext;
 import io.skep.cli.Main;
+import io.skep.cli.command.CommandContext;
 import io.skep.cli.doctor.DoctorFinding.Level;
 import io.skep.config.DaemonArguments;
 import io.skep.config.HostEnvironment;

@@ -1,0 +1,140 @@
+package io.skep.cli.backup;
+
+import io.skep.backup.state.BackupContents;
+import io.skep.backup.state.StateBackup;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code skep backup}: creates and reads backups. */
+@Command(
+        name = "backup",
+        description = "Back up the cluster state, volumes and the cluster registry.",
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+public final class BackupCommand implements Runnable {
+    static final String PATH = "/skep/backup";
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private BackupCommand() {}
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new BackupCommand())
+                .addSubcommand(new BackupCreateCommand(terminal))
+                .addSubcommand(new Verify(terminal))
+                .addSubcommand(new ListBackups(terminal))
+                .addSubcommand(new BackupConfigureCommand(terminal))
+                .addSubcommand(new BackupRunCommand(terminal))
+                .addSubcommand(new BackupCancelCommand(terminal))
+                .addSubcommand(new BackupCheckCommand(terminal))
+                .addSubcommand(new BackupStatusCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    private static StateBackup read(Path file, BackupKeyOptions keys, CommandContext terminal) throws IOException {
+        byte[] content = keys.decrypt(file, terminal);
+        return BackupKeyOptions.naming(file, () -> StateBackup.decode(new ByteArrayInputStream(content)));
+    }
+
+    @Command(
+            name = "verify",
+            description = "Check that a backup file decrypts and is complete. Needs no daemon.",
+            mixinStandardHelpOptions = true)
+    private static final class Verify implements Callable<Integer> {
+        private final CommandContext terminal;
+
+        @Mixin
+        private BackupKeyOptions keys = new BackupKeyOptions();
+
+        @Parameters(paramLabel = "FILE", description = "Backup file")
+        private Path file = Path.of("");
+
+        private Verify(CommandContext terminal) {
+            this.terminal = terminal;
+        }
+
+        @Override
+        public Integer call() throws IOException {
+            StateBackup backup = read(file, keys, terminal);
+            terminal.out().println(file + " is valid: " + backup.origin());
+            terminal.out().println(BackupContents.counts(backup.state()));
+            return CommandLine.ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "ls",
+            description = "List the objects in a backup file or, without FILE, the backups that a manager knows.",
+            mixinStandardHelpOptions = true)
+    private static final class ListBackups implements Callable<Integer> {
+        private final CommandContext terminal;
+
+        @Mixin
+        private DaemonClient engine = new DaemonClient();
+
+        @Mixin
+        private BackupKeyOptions keys = new BackupKeyOptions();
+
+        @Parameters(arity = "0..1", paramLabel = "FILE", description = "Backup file")
+        private @Nullable Path file;
+
+        private ListBackups(CommandContext terminal) {
+            this.terminal = terminal;
+        }
+
+        @Override
+        public Integer call() throws IOException {
+            if (file == null) {
+                listBackups();
+                return CommandLine.ExitCode.OK;
+            }
+            StateBackup backup = read(file, keys, terminal);
+            terminal.out().println("Backup of " + backup.origin());
+            terminal.out().println("KIND         NAME");
+            for (BackupContents.Item item : BackupContents.of(backup.state())) {
+                terminal.out().println("%-11s  %s".formatted(item.kind(), JsonFields.printable(item.name())));
+            }
+            return CommandLine.ExitCode.OK;
+        }
+
+        private void listBackups() throws IOException {
+            Map<?, ?> local = engine.get(PATH + "/files");
+            terminal.out().println("TIME                  FILE ON THIS MANAGER");
+            for (Map<?, ?> each : JsonFields.objects(local, "Files")) {
+                terminal.out().println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Path"));
+            }
+            List<Map<?, ?>> snapshots = JsonFields.objects(engine.get(PATH + "/snapshots"), "Snapshots");
+            if (!snapshots.isEmpty()) {
+                terminal.out().println();
+                terminal.out().println("TIME                  SNAPSHOT  IN THE REPOSITORY");
+            }
+            for (Map<?, ?> each : snapshots.reversed()) {
+                terminal.out()
+                        .println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Snapshot") + "  "
+                                + JsonFields.text(each, "Tag").replaceFirst("=", " ")
+                                + (each.containsKey("Generation")
+                                        ? ", generation " + JsonFields.text(each, "Generation")
+                                        : ""));
+            }
+        }
+    }
+}

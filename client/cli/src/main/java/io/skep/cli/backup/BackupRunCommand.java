@@ -1,0 +1,57 @@
+package io.skep.cli.backup;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep backup run}: backs up to the repository now. */
+@Command(
+        name = "run",
+        description =
+                "Back up all pinned and shared volumes, the registry and the cluster state to the repository now.",
+        mixinStandardHelpOptions = true)
+final class BackupRunCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these volumes")
+    private List<String> volumes = new ArrayList<>();
+
+    BackupRunCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Map<?, ?> response = daemon.post(BackupCommand.PATH + "/run", Map.of("Volumes", volumes));
+        int code = CommandLine.ExitCode.OK;
+        for (Map<?, ?> step : JsonFields.objects(response, "Steps")) {
+            String name = JsonFields.text(step, "Name");
+            if (step.containsKey("Error")) {
+                terminal.err().println("skep: " + name + ": " + JsonFields.text(step, "Error"));
+                code = CommandLine.ExitCode.SOFTWARE;
+            } else {
+                String snapshot = step.containsKey("Snapshot") ? JsonFields.text(step, "Snapshot") : "";
+                terminal.out()
+                        .println(name + ": "
+                                + (snapshot.isEmpty()
+                                        ? "done"
+                                        : "snapshot " + snapshot.substring(0, Math.min(8, snapshot.length()))));
+            }
+        }
+        ResponseText.printWarnings(terminal, response);
+        return code;
+    }
+}

@@ -1,0 +1,135 @@
+package io.skep.cli.backup;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.status.WhyCommand;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep backup status}: shows the backup settings and the latest results. */
+@Command(
+        name = "status",
+        description = {
+            "Show the repository, the schedule, the latest results, and which mounts are backed up.",
+            "Exits with 1 if a backup failed or is overdue."
+        },
+        mixinStandardHelpOptions = true)
+final class BackupStatusCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    BackupStatusCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Map<?, ?> status = daemon.get(BackupCommand.PATH);
+        printSettings(terminal, status);
+        List<Map<?, ?>> steps = JsonFields.objects(status, "Steps");
+        int width = width(steps, "Name");
+        String row = "%-" + width + "s  %-20s  %s";
+        if (!steps.isEmpty()) {
+            terminal.out().println();
+            terminal.out().println(row.formatted("STEP", "LAST SUCCESS", "STATUS"));
+        }
+        boolean healthy = true;
+        for (Map<?, ?> step : steps) {
+            boolean succeeded = step.containsKey("LastSuccess");
+            String problem = step.containsKey("Error")
+                    ? "failed: " + JsonFields.text(step, "Error")
+                    : Boolean.TRUE.equals(step.get("Overdue")) ? "overdue" : "";
+            healthy &= problem.isEmpty();
+            String state = Boolean.TRUE.equals(step.get("Running"))
+                    ? "running"
+                    : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
+            terminal.out()
+                    .println(row.formatted(
+                            JsonFields.text(step, "Name"),
+                            succeeded ? JsonFields.text(step, "LastSuccess") : "never",
+                            state));
+        }
+        printMounts(JsonFields.objects(status, "Mounts"));
+        if (!status.containsKey("Mounts")) {
+            // Skep 0.2 only warns.
+            ResponseText.printWarnings(terminal, status);
+        }
+        return healthy ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    }
+
+    private void printMounts(List<Map<?, ?>> mounts) {
+        if (mounts.isEmpty()) {
+            return;
+        }
+        String row = "%-" + width(mounts, "Service") + "s  %-" + width(mounts, "Target") + "s  %-"
+                + width(mounts, "Source") + "s  %s%n";
+        terminal.out().println();
+        terminal.out().printf(row, "SERVICE", "TARGET", "SOURCE", "STATUS");
+        for (Map<?, ?> mount : mounts) {
+            terminal.out()
+                    .printf(
+                            row,
+                            JsonFields.text(mount, "Service"),
+                            JsonFields.text(mount, "Target"),
+                            JsonFields.text(mount, "Source"),
+                            JsonFields.text(mount, "Status")
+                                    + (mount.containsKey("Reason") ? ": " + JsonFields.text(mount, "Reason") : ""));
+        }
+        for (Map<?, ?> mount : mounts) {
+            if (!JsonFields.objects(mount, "Hints").isEmpty()) {
+                terminal.out().println();
+                terminal.out()
+                        .println(JsonFields.text(mount, "Target") + " of service " + JsonFields.text(mount, "Service")
+                                + " is unprotected");
+                WhyCommand.printHints(mount, terminal.out());
+            }
+        }
+    }
+
+    /** The field's name is as long as the column's heading. */
+    private static int width(List<Map<?, ?>> rows, String field) {
+        return rows.stream()
+                .mapToInt(row -> JsonFields.text(row, field).length())
+                .reduce(field.length(), Math::max);
+    }
+
+    private static String every(Duration interval) {
+        return "every " + interval.toString().substring(2).toLowerCase(Locale.ROOT);
+    }
+
+    static void printSettings(CommandContext terminal, Map<?, ?> status) {
+        if (!status.containsKey("Location")) {
+            terminal.out().println("No backup repository is configured; see: skep backup configure --help");
+            return;
+        }
+        Duration interval = Duration.ofSeconds(Long.parseLong(JsonFields.text(status, "IntervalSeconds")));
+        terminal.out().println("Repository: " + JsonFields.text(status, "Location"));
+        terminal.out()
+                .println("Schedule:   "
+                        + (interval.isZero()
+                                ? "none"
+                                : every(interval) + ", next at " + JsonFields.text(status, "NextRun")));
+        if (status.get("CheckIntervalSeconds") instanceof Number seconds && !interval.isZero()) {
+            Duration checks = Duration.ofSeconds(seconds.longValue());
+            terminal.out().println("Checks:     " + (checks.isZero() ? "none" : every(checks)));
+        }
+        terminal.out()
+                .println("Retention:  last %s, %s daily, %s weekly, %s monthly"
+                        .formatted(
+                                JsonFields.text(status, "KeepLast"),
+                                JsonFields.text(status, "KeepDaily"),
+                                JsonFields.text(status, "KeepWeekly"),
+                                JsonFields.text(status, "KeepMonthly")));
+    }
+}

@@ -1,0 +1,228 @@
+package io.skep.cli.backup;
+
+import static io.skep.cli.engine.JsonFields.objects;
+import static io.skep.cli.engine.JsonFields.text;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.volume.VolumeCommand;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each lost node's labels and pinned volumes to its replacement, as soon as that has joined. It acts on what the
+ * cluster reports, so a second run continues an interrupted one.
+ */
+final class LostNodeRestore {
+    private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
+    private static final int LABEL_ATTEMPTS_MAX = 5;
+
+    private final DaemonClient daemon;
+    private final CommandContext terminal;
+    private final Map<String, String> replacements;
+    private final @Nullable Instant at;
+    private final Set<String> replacedIds = new HashSet<>();
+    private final Set<String> failedVolumes = new TreeSet<>();
+
+    /** The host paths that were restored, each with the IDs of its lost and its new node. */
+    private final Set<List<String>> restoredPaths = new HashSet<>();
+
+    /** A node as the API lists it. */
+    private record Member(Map<?, ?> json) {
+        String id() {
+            return text(json, "ID");
+        }
+
+        String name() {
+            return field("Description").get("Hostname") instanceof String name ? name : id();
+        }
+
+        boolean isReady() {
+            return text(field("Status"), "State").equals("ready");
+        }
+
+        boolean matches(String reference) {
+            return reference.equals(id()) || reference.equals(name());
+        }
+
+        Map<?, ?> labels() {
+            return field("Spec").get("Labels") instanceof Map<?, ?> labels ? labels : Map.of();
+        }
+
+        Map<?, ?> field(String key) {
+            return json.get(key) instanceof Map<?, ?> object ? object : Map.of();
+        }
+    }
+
+    /**
+     * Prepares the restore.
+     *
+     * @param replacements the names or IDs of new nodes, by those of lost ones; the others go by their host names
+     */
+    LostNodeRestore(
+            DaemonClient daemon, CommandContext terminal, Map<String, String> replacements, @Nullable Instant at) {
+        this.daemon = daemon;
+        this.terminal = terminal;
+        this.replacements = replacements;
+        this.at = at;
+    }
+
+    /**
+     * Waits until each node with volumes or labels is back or replaced.
+     *
+     * @throws IOException if volumes are left
+     */
+    void run(Duration timeout) throws IOException, InterruptedException {
+        long waitedNanos = 0;
+        Set<String> announced = Set.of();
+        while (true) {
+            List<Member> nodes = nodes();
+            List<Map<?, ?>> volumes = objects(daemon.get(VolumeCommand.PATH), "Volumes");
+            Set<String> awaited = replaceJoined(nodes, volumes);
+            if (awaited.isEmpty() || waitedNanos >= timeout.toNanos()) {
+                finish(nodes, objects(daemon.get(VolumeCommand.PATH), "Volumes"));
+                return;
+            }
+            if (!awaited.equals(announced)) {
+                say("Waiting for " + String.join(", ", awaited) + " to join; see: docker swarm join-token worker");
+                announced = awaited;
+            }
+            Thread.sleep(POLL_PERIOD);
+            waitedNanos += POLL_PERIOD.toNanos();
+        }
+    }
+
+    private List<Member> nodes() throws IOException {
+        return daemon.list("/nodes").stream().map(Member::new).toList();
+    }
+
+    /** Returns the names of the nodes that are still awaited. */
+    private Set<String> replaceJoined(List<Member> nodes, List<Map<?, ?>> volumes) throws IOException {
+        Set<String> awaited = new TreeSet<>();
+        for (Member lost : nodes) {
+            List<Map<?, ?>> owned = volumes.stream()
+                    .filter(volume -> isPinned(volume) && text(volume, "NodeID").equals(lost.id()))
+                    .toList();
+            if (lost.isReady()
+                    || replacedIds.contains(lost.id())
+                    || (owned.isEmpty() && lost.labels().isEmpty())) {
+                continue;
+            }
+            String wanted = replacements.getOrDefault(lost.id(), replacements.getOrDefault(lost.name(), lost.name()));
+            List<Member> found = nodes.stream()
+                    .filter(node -> node.isReady() && node.matches(wanted))
+                    .toList();
+            if (found.size() == 1) {
+                replacedIds.add(lost.id());
+                copyLabels(lost, found.getFirst().id());
+                owned.forEach(volume -> restore(volume, lost, found.getFirst()));
+            } else {
+                awaited.add(found.isEmpty() ? wanted : "a single node named " + wanted);
+            }
+        }
+        return awaited;
+    }
+
+    private static boolean isPinned(Map<?, ?> volume) {
+        return text(volume, "Kind").equals("pinned");
+    }
+
+    /** A label that the new node has already keeps its value. */
+    private void copyLabels(Member lost, String nodeId) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            Member node = new Member(daemon.get("/nodes/" + nodeId));
+            Map<Object, Object> labels = new LinkedHashMap<>(lost.labels());
+            labels.putAll(node.labels());
+            if (labels.equals(node.labels())) {
+                return;
+            }
+            Map<String, Object> spec = new LinkedHashMap<>();
+            node.field("Spec").forEach((key, value) -> spec.put(String.valueOf(key), value));
+            spec.put("Labels", labels);
+            try {
+                var _ = daemon.download(
+                        "/nodes/" + nodeId + "/update?version=" + text(node.field("Version"), "Index"), spec);
+                say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
+                return;
+            } catch (IOException e) {
+                // A node that has just joined still changes.
+                if (attempt == LABEL_ATTEMPTS_MAX
+                        || !String.valueOf(e.getMessage()).contains("update out of sequence")) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void restore(Map<?, ?> volume, Member lost, Member node) {
+        String name = text(volume, "Name");
+        List<String> hostPath = List.of(text(volume, "HostPath"), lost.id(), node.id());
+        try {
+            String path = VolumeCommand.path(name);
+            if (restoredPaths.contains(hostPath)) {
+                var _ = daemon.post(path + "/adopt", Map.of("Node", node.id()));
+                say("Volume " + name + " uses the same restored path.");
+                return;
+            }
+            if (Boolean.TRUE.equals(
+                    daemon.get(path + "/restore?node=" + node.id()).get("HasCopy"))) {
+                throw new IOException("node " + node.name()
+                        + " has a copy, which may be newer than the backup; use it with \"skep volume adopt " + name
+                        + " --node " + node.name() + "\", or run \"skep volume restore " + name + " --to " + node.name()
+                        + "\"");
+            }
+            Map<?, ?> response =
+                    daemon.post(path + "/restore", Map.of("Node", node.id(), "At", at == null ? "" : at.toString()));
+            say("Restored volume " + name + " on node " + node.name() + " from "
+                    + ResponseText.describeSnapshot(response) + ".");
+            ResponseText.printWarnings(terminal, response);
+            if (volume.containsKey("HostPath")) {
+                restoredPaths.add(hostPath);
+            }
+        } catch (IOException e) {
+            failedVolumes.add(name);
+            terminal.err()
+                    .println("WARNING: volume " + name + " is not restored: " + JsonFields.printable(e.getMessage()));
+        }
+    }
+
+    private void finish(List<Member> nodes, List<Map<?, ?>> volumes) throws IOException {
+        List<String> left = new ArrayList<>();
+        for (Map<?, ?> volume : volumes) {
+            String name = text(volume, "Name");
+            String owner = text(volume, "NodeID");
+            if (text(volume, "Kind").equals("shared")) {
+                say("Volume " + name + " is shared. If its file system was lost too, run: skep volume restore " + name
+                        + " --to NODE");
+            } else if (isPinned(volume)
+                    && !owner.isEmpty()
+                    && nodes.stream().noneMatch(node -> node.id().equals(owner) && node.isReady())) {
+                left.add(name + (failedVolumes.contains(name) ? "" : " (of node " + text(volume, "Node") + ")"));
+            }
+        }
+        if (!left.isEmpty()) {
+            throw new IOException("the cluster is restored, but not these volumes: " + String.join(", ", left)
+                    + "; fix the cause, join their nodes or name others with --replace, and run this command again");
+        }
+        say("Each pinned volume is on a ready node.");
+        if (!replacedIds.isEmpty()) {
+            say("Remove the replaced nodes with: docker node rm " + String.join(" ", new TreeSet<>(replacedIds)));
+        }
+    }
+
+    private void say(String line) {
+        terminal.out().println(JsonFields.printable(line));
+        terminal.out().flush();
+    }
+}

@@ -1,0 +1,127 @@
+package io.skep.cli.backup;
+
+import io.skep.certs.CredentialException;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.SecretInput;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that name a restic repository and its credentials. The files are on the computer that runs skep. */
+final class RepositoryOptions {
+    static final String PASSWORD = "Password";
+
+    private static final String PASSWORD_VARIABLE = "RESTIC_PASSWORD";
+    private static final Pattern ASSIGNMENT = Pattern.compile("(?:export +)?(\\w+) *= *([\"']?)(.*)\\2");
+
+    @Option(
+            names = "--repository",
+            paramLabel = "LOCATION",
+            description = "restic repository: a directory on the nodes, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET")
+    private @Nullable String location;
+
+    @Option(
+            names = "--password-file",
+            paramLabel = "FILE",
+            description =
+                    "Read the repository's password from this file (default: $" + PASSWORD_VARIABLE + ", or prompt)")
+    private @Nullable Path passwordFile;
+
+    @Option(
+            names = "--s3-credentials-file",
+            paramLabel = "FILE",
+            description = "File that sets AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_DEFAULT_REGION"
+                    + " (default: the environment)")
+    private @Nullable Path s3File;
+
+    @Option(
+            names = "--ssh-key",
+            paramLabel = "FILE",
+            description = "Private key for SFTP, without a passphrase (default: root's on each node)")
+    private @Nullable Path sshKeyFile;
+
+    @Option(
+            names = "--ssh-known-hosts",
+            paramLabel = "FILE",
+            description = "The SFTP server's host keys, as ssh-keyscan prints them (default: root's on each node)")
+    private @Nullable Path knownHostsFile;
+
+    /**
+     * Returns the API's {@code Repository} object, or null without {@code --repository}.
+     *
+     * @param confirm whether a password that is typed must be repeated
+     */
+    @Nullable
+    Map<String, String> read(CommandContext terminal, boolean confirm) throws IOException {
+        if (location == null) {
+            if (Stream.of(passwordFile, s3File, sshKeyFile, knownHostsFile).anyMatch(file -> file != null)) {
+                throw new IOException("repository credentials need --repository");
+            }
+            return null;
+        }
+        Map<String, String> repository = new HashMap<>();
+        repository.put("Location", location);
+        if (s3File != null || location.startsWith("s3:")) {
+            Map<String, String> variables = s3File == null ? terminal.environment() : variables(s3File);
+            repository.put("S3AccessKeyID", variables.getOrDefault("AWS_ACCESS_KEY_ID", ""));
+            repository.put("S3SecretAccessKey", variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""));
+            repository.put("S3Region", variables.getOrDefault("AWS_DEFAULT_REGION", ""));
+        }
+        if (sshKeyFile != null) {
+            String key = SecretInput.read(sshKeyFile);
+            if (!key.contains("PRIVATE KEY-----")) {
+                throw new IOException(sshKeyFile + " is not an SSH private key");
+            }
+            repository.put("SSHPrivateKey", key);
+        }
+        if (knownHostsFile != null) {
+            repository.put("SSHKnownHosts", SecretInput.read(knownHostsFile));
+        }
+        repository.put(PASSWORD, password(terminal, confirm).strip());
+        return repository;
+    }
+
+    /** Reads a shell's or Docker's environment file, or an AWS credentials file with one profile. */
+    private static Map<String, String> variables(Path file) throws IOException {
+        Map<String, String> variables = new HashMap<>();
+        for (String line : SecretInput.read(file).lines().toList()) {
+            Matcher assignment = ASSIGNMENT.matcher(line.strip());
+            if (assignment.matches()) {
+                String name = assignment
+                        .group(1)
+                        .toUpperCase(Locale.ROOT)
+                        .replaceFirst("^(AWS_)?REGION$", "AWS_DEFAULT_REGION");
+                if (variables.put(name, assignment.group(3)) != null) {
+                    throw new IOException(file + " sets " + name + " twice; keep only one profile in it");
+                }
+            }
+        }
+        return variables;
+    }
+
+    private String password(CommandContext terminal, boolean confirm) throws IOException {
+        String given = SecretInput.firstLine(passwordFile, PASSWORD_VARIABLE, terminal);
+        if (given != null) {
+            return given;
+        }
+        try {
+            String typed = new String(terminal.secrets().prompt("Repository password"));
+            if (confirm && !typed.equals(new String(terminal.secrets().prompt("Repeat the password")))) {
+                throw new IOException("the passwords differ");
+            }
+            return typed;
+        } catch (CredentialException e) {
+            throw new IOException(
+                    "the repository needs a password; use --password-file FILE, set " + PASSWORD_VARIABLE
+                            + ", or run this in a terminal",
+                    e);
+        }
+    }
+}

@@ -1,0 +1,243 @@
+package io.skep.cli.backup;
+
+import io.netty.handler.codec.http.QueryStringEncoder;
+import io.skep.backup.age.AgeFile;
+import io.skep.backup.age.AgePassphrase;
+import io.skep.backup.state.StateBackup;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.command.TimeConverter;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.registry.RegistryRestoreCommand;
+import io.skep.control.model.StackFileTree;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep restore}: makes a node the first manager of a cluster that is restored from a backup. */
+@Command(
+        name = "restore",
+        description = "Restore a cluster from a backup, with this node as its only manager.",
+        mixinStandardHelpOptions = true)
+public final class RestoreCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient engine = new DaemonClient();
+
+    @Mixin
+    private BackupKeyOptions keys = new BackupKeyOptions();
+
+    @Mixin
+    private RepositoryOptions repositoryOptions = new RepositoryOptions();
+
+    @Parameters(arity = "0..1", paramLabel = "FILE", description = "Backup file, unless you name a --repository")
+    private @Nullable Path file;
+
+    @Option(names = "--at", paramLabel = "TIME", converter = TimeConverter.class, description = TimeConverter.HELP)
+    private @Nullable Instant at;
+
+    @Option(names = "--cluster", paramLabel = "ID", description = "The cluster, if the repository holds several")
+    private String clusterId = "";
+
+    @Option(names = "--dry-run", description = "List what would change, and change nothing")
+    private boolean dryRun;
+
+    @Option(names = "--advertise-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
+    private String advertiseAddress = "";
+
+    @Option(names = "--listen-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
+    private String listenAddress = "";
+
+    @Option(names = "--data-path-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
+    private String dataPathAddress = "";
+
+    @Option(
+            names = "--wait-for-workers",
+            paramLabel = "DURATION",
+            defaultValue = "10m",
+            converter = DurationConverter.class,
+            description = "How long surviving workers have to reconnect before their tasks are rescheduled;"
+                    + " 0 if none survived (default: ${DEFAULT-VALUE})")
+    private Duration workerTimeout = Duration.ZERO;
+
+    @Option(
+            names = "--volumes",
+            description =
+                    "Also give the labels and volumes of each lost node to the new node with its host name, once that has joined; run it again to continue")
+    private boolean volumes;
+
+    @Option(
+            names = "--replace",
+            paramLabel = "LOST=NEW",
+            description = "With --volumes: the node that replaces a lost one of another name")
+    private Map<String, String> replacements = new LinkedHashMap<>();
+
+    @Option(
+            names = "--wait-for-nodes",
+            paramLabel = "DURATION",
+            defaultValue = "30m",
+            converter = DurationConverter.class,
+            description = "With --volumes: how long the new nodes have to join (default: ${DEFAULT-VALUE})")
+    private Duration nodeTimeout = Duration.ZERO;
+
+    public RestoreCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Map<String, String> repository = repositoryOptions.read(terminal, false);
+        if ((file == null) == (repository == null)) {
+            throw new IOException("name either a backup file or a --repository");
+        }
+        if (file != null && (at != null || !clusterId.isEmpty())) {
+            throw new IOException("--at and --cluster need --repository");
+        }
+        if (!replacements.isEmpty() && !volumes) {
+            throw new IOException("--replace needs --volumes");
+        }
+        byte[] content = file != null ? keys.decrypt(file, terminal) : fetch(Objects.requireNonNull(repository));
+        StateBackup backup = BackupKeyOptions.naming(
+                file != null ? file : "the repository", () -> StateBackup.decode(new ByteArrayInputStream(content)));
+        if (volumes) {
+            requireVolumeBackups(backup);
+        }
+        if (volumes && !dryRun && isManagerOf(backup)) {
+            terminal.out().println("This node manages that cluster already, so its state stays as it is.");
+        } else {
+            restoreState(backup, content, repository);
+        }
+        if (volumes && !dryRun) {
+            new LostNodeRestore(engine, terminal, replacements, at).run(nodeTimeout);
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private void requireVolumeBackups(StateBackup backup) throws IOException {
+        if (!backup.cluster().getBackups().hasSettings()) {
+            throw new IOException(
+                    "the cluster had no backup repository, so it has no volumes to restore; omit --volumes");
+        }
+        for (String lost : replacements.keySet()) {
+            if (backup.state().nodes().values().stream()
+                    .noneMatch(node -> node.getId().equals(lost)
+                            || node.getDescription().getHostname().equals(lost))) {
+                throw new IOException(
+                        "the backup has no node " + lost + " to replace; --dry-run without --replace lists its nodes");
+            }
+        }
+    }
+
+    private boolean isManagerOf(StateBackup backup) throws IOException {
+        return engine.get("/info").get("Swarm") instanceof Map<?, ?> swarm
+                && swarm.get("Cluster") instanceof Map<?, ?> cluster
+                && backup.cluster().getId().equals(cluster.get("ID"));
+    }
+
+    private void restoreState(StateBackup backup, byte[] content, @Nullable Map<String, String> repository)
+            throws IOException {
+        QueryStringEncoder request = new QueryStringEncoder("/skep/restore");
+        request.addParam("dryRun", Boolean.toString(dryRun));
+        request.addParam("advertiseAddr", advertiseAddress);
+        request.addParam("listenAddr", listenAddress);
+        request.addParam("dataPathAddr", dataPathAddress);
+        request.addParam("waitSeconds", Long.toString(workerTimeout.toSeconds()));
+        Map<?, ?> result = engine.upload(request.toString(), content);
+        terminal.out().println("Backup of " + backup.origin());
+        JsonFields.texts(result, "Changes").forEach(line -> terminal.out().println("  " + line));
+        ResponseText.printWarnings(terminal, result);
+        terminal.out()
+                .println(
+                        dryRun
+                                ? "Dry run: nothing was changed."
+                                : "Restored. This node (" + JsonFields.text(result, "NodeID")
+                                        + ") is now the only manager.");
+        if (!dryRun) {
+            finish(backup, repository);
+        }
+    }
+
+    private byte[] fetch(Map<String, String> repository) throws IOException {
+        byte[] encrypted = engine.download(
+                BackupCommand.PATH + "/fetch",
+                Map.of("Repository", repository, "Cluster", clusterId, "At", at == null ? "" : at.toString()));
+        String password = Objects.requireNonNull(repository.get(RepositoryOptions.PASSWORD));
+        byte[] content =
+                new AgeFile(encrypted).decrypt(List.of(new AgePassphrase(password, AgePassphrase.WORK_FACTOR_DEFAULT)));
+        if (content == null) {
+            throw new IOException(
+                    "this password opens the repository, but not the cluster state in it; use the one that"
+                            + " \"skep backup configure\" had at the time of the backup");
+        }
+        return content;
+    }
+
+    private void restoreFiles(StateBackup backup) {
+        if (StackFileTree.ofSpecs(backup.state()).isEmpty()) {
+            return;
+        }
+        try {
+            Map<?, ?> response = engine.post(
+                    "/skep/files/restore", Map.of("At", backup.createdAt().toString()));
+            terminal.out().println("Restored the shipped files from " + ResponseText.describeSnapshot(response) + ".");
+            ResponseText.printWarnings(terminal, response);
+        } catch (IOException e) {
+            warnAboutFiles(backup, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void warnAboutFiles(StateBackup backup, String cause) {
+        Set<StackFileTree> trees = StackFileTree.required(backup.state());
+        if (!trees.isEmpty()) {
+            terminal.err()
+                    .println("WARNING: the shipped files of " + StackFileTree.stacks(trees) + " are not restored: "
+                            + cause + "; run \"skep stack deploy\" again to upload them");
+        }
+    }
+
+    /**
+     * Points the cluster at the repository, which may have moved or have new credentials, and loads the images and
+     * files.
+     */
+    private void finish(StateBackup backup, @Nullable Map<String, String> repository) throws IOException {
+        if (!backup.cluster().getBackups().hasSettings()) {
+            warnAboutFiles(backup, "a backup of the state does not contain them");
+            return;
+        }
+        try {
+            if (repository != null) {
+                var _ = engine.post(BackupCommand.PATH, Map.of("Repository", repository));
+            }
+            restoreFiles(backup);
+            if (backup.state().registryImages().size() > 0) {
+                RegistryRestoreCommand.restore(engine, terminal, backup.createdAt());
+            }
+        } catch (IOException e) {
+            throw new IOException(
+                    "the cluster is restored, but it failed to use its repository; check \"skep backup configure\", then"
+                            + " run \"skep registry restore\": " + e.getMessage(),
+                    e);
+        }
+        if (backup.state().volumes().size() > 0 && !volumes) {
+            terminal.out().println("Restore each volume of a lost node with: skep volume restore NAME --to NODE");
+            terminal.out().println("To restore them all, run this command again with --volumes.");
+        }
+    }
+}

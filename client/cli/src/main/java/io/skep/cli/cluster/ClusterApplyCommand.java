@@ -1,0 +1,69 @@
+package io.skep.cli.cluster;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.provision.apply.ClusterHosts;
+import io.skep.provision.apply.Provisioner;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryReader;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.ssh.SshClient;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep cluster apply}. */
+@Command(
+        name = "apply",
+        description = {
+            "Install, secure, join and upgrade the hosts, and test the cluster.",
+            "All hosts are checked first. It is safe to repeat, and finishes an interrupted run."
+        },
+        mixinStandardHelpOptions = true)
+final class ClusterApplyCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private ClusterOptions options = new ClusterOptions();
+
+    @Mixin
+    private ClusterPlanOptions planOptions = new ClusterPlanOptions();
+
+    ClusterApplyCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Inventory inventory = InventoryReader.read(options.file());
+        ClusterProgress progress = new ClusterProgress(terminal);
+        try (var _ = ClusterOptions.directory(terminal, inventory.name()).lock();
+                SshClient ssh = options.ssh();
+                ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {
+            Provisioner provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
+            ClusterPlan plan = provisioner.plan();
+            if (planOptions.makeMissingPackages(terminal, inventory, plan)) {
+                provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
+                plan = provisioner.plan();
+            }
+            progress.print(plan);
+            if (!plan.problems().isEmpty()) {
+                progress.printFailures(plan.failed());
+                throw new IOException("the checks failed, and nothing was changed");
+            }
+            progress.note("");
+            try {
+                provisioner.apply(plan);
+            } finally {
+                progress.printFailures(hosts.failures());
+            }
+            if (!hosts.failures().isEmpty()) {
+                throw new IOException(
+                        "the cluster is incomplete; fix the hosts above, and run skep cluster apply again");
+            }
+        }
+        progress.note("Cluster " + inventory.name() + " is ready: docker --context " + inventory.name() + " node ls");
+        return CommandLine.ExitCode.OK;
+    }
+}

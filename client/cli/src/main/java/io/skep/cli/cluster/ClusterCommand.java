@@ -1,0 +1,36 @@
+package io.skep.cli.cluster;
+
+import io.skep.cli.command.CommandContext;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep cluster}: installs, changes and upgrades a cluster from a file, over ssh. */
+@Command(
+        name = "cluster",
+        description = "Install, change and upgrade a cluster from the file cluster.yaml, over ssh.",
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+public final class ClusterCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private ClusterCommand() {}
+
+    /** Takes the unescaped streams, because the progress display moves the cursor. */
+    public static CommandLine commandLine(CommandContext raw) {
+        return new CommandLine(new ClusterCommand())
+                .addSubcommand(new ClusterInitCommand(raw))
+                .addSubcommand(new ClusterPlanCommand(raw))
+                .addSubcommand(new ClusterApplyCommand(raw))
+                .addSubcommand(new ClusterStatusCommand(raw.escaping()))
+                .addSubcommand(new ClusterAdoptCommand(raw))
+                .addSubcommand(new ClusterResetCommand(raw));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+}

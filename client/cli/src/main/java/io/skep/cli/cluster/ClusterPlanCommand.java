@@ -1,0 +1,48 @@
+package io.skep.cli.cluster;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.provision.apply.ClusterHosts;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryReader;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.ssh.SshClient;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep cluster plan}. */
+@Command(
+        name = "plan",
+        description = "Check the hosts, and print what apply would change. Changes nothing.",
+        mixinStandardHelpOptions = true)
+final class ClusterPlanCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private ClusterOptions options = new ClusterOptions();
+
+    @Mixin
+    private ClusterPlanOptions planOptions = new ClusterPlanOptions();
+
+    ClusterPlanCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Inventory inventory = InventoryReader.read(options.file());
+        ClusterProgress progress = new ClusterProgress(terminal);
+        try (SshClient ssh = options.ssh();
+                ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {
+            ClusterPlan plan = planOptions
+                    .provisioner(terminal, options.file(), inventory, hosts, progress)
+                    .plan();
+            progress.print(plan);
+            return progress.printFailures(plan.failed()) || !plan.problems().isEmpty()
+                    ? CommandLine.ExitCode.SOFTWARE
+                    : CommandLine.ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package io.skep.cli.cluster;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.DurationConverter;
+import io.skep.provision.apply.ClusterCertificates;
+import io.skep.provision.apply.ClusterDirectory;
+import io.skep.provision.apply.ClusterHosts;
+import io.skep.provision.apply.Provisioner;
+import io.skep.provision.host.SkepPackage;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.plan.HostStep;
+import io.skep.provision.plan.PlanOptions;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that {@code skep cluster plan} and {@code apply} share. */
+final class ClusterPlanOptions {
+    private static final String OWN_PACKAGES = "bin/lib/own-packages";
+
+    private final List<SkepPackage> made = new ArrayList<>();
+
+    @Option(
+            names = "--package",
+            paramLabel = "PATH",
+            description = "A package from bin/package, or a directory of them (repeatable; default: those beside the"
+                    + " cluster file, and those that came with or were built for this skep)")
+    private List<Path> packages = new ArrayList<>();
+
+    @Option(names = "--prune", description = "Drain and remove the nodes that are not in the file")
+    private boolean prune;
+
+    @Option(
+            names = "--certs",
+            paramLabel = "DIR",
+            description = "Directory of the API's CA, as for skep certs (default: ~/.skep/clusters/NAME/certs)")
+    private @Nullable Path certificates;
+
+    @Option(
+            names = "--renew-certificates",
+            description = "Renew all API certificates, not only those that expire within 90 days")
+    private boolean renew;
+
+    @Option(names = "--replace-ca", description = "Replace certificates from another CA, which locks out its clients")
+    private boolean replaceCa;
+
+    @Option(names = "--downgrade", description = "Allow a package that is older than the installed Skep")
+    private boolean downgrade;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "How long a node may take to become healthy (default: 2m)")
+    private Duration timeout = Duration.ofMinutes(2);
+
+    Provisioner provisioner(
+            CommandContext terminal, Path file, Inventory inventory, ClusterHosts hosts, ClusterProgress progress)
+            throws IOException {
+        ClusterDirectory directory = ClusterOptions.directory(terminal, inventory.name());
+        String passphrase = terminal.environment().get("SKEP_CA_PASSPHRASE");
+        Provisioner.Workstation local = new Provisioner.Workstation(
+                directory,
+                new ClusterCertificates(
+                        certificates == null ? directory.certificates() : certificates,
+                        key -> passphrase != null
+                                ? passphrase.toCharArray()
+                                : terminal.secrets().prompt("Passphrase for " + key),
+                        terminal.clock(),
+                        renew),
+                ClusterOptions.contexts(terminal, inventory.name()),
+                Stream.concat(findPackages(packages, file).stream(), made.stream())
+                        .toList(),
+                terminal.environment(),
+                terminal.clock(),
+                timeout);
+        return new Provisioner(inventory, hosts, local, new PlanOptions(prune, replaceCa, downgrade), progress);
+    }
+
+    /** Reads the named packages, or else those in the default places for a cluster file. */
+    static List<SkepPackage> findPackages(List<Path> packages, Path file) throws IOException {
+        List<SkepPackage> found = new ArrayList<>();
+        for (Path path : packages.isEmpty() ? defaultDirectories(file) : packages) {
+            List<SkepPackage> there = SkepPackage.find(path);
+            if (there.isEmpty() && !packages.isEmpty()) {
+                throw new IOException(path + " has no Skep package, such as skep-amd64.deb or skep-arm64.tar.gz");
+            }
+            found.addAll(there);
+        }
+        return found;
+    }
+
+    /**
+     * Makes packages of this Skep for the next {@link #provisioner}, if the plan lacks one and the user named none.
+     * Returns whether it did.
+     */
+    boolean makeMissingPackages(CommandContext terminal, Inventory inventory, ClusterPlan plan) throws IOException {
+        Path home = home();
+        if (home == null
+                || !Files.isExecutable(home.resolve(OWN_PACKAGES))
+                || !packages.isEmpty()
+                || plan.with(HostStep.INSTALL).stream().allMatch(host -> host.skepPackage() != null)) {
+            return false;
+        }
+        terminal.out().println("No package for some hosts was found, so one is made of " + home + ".");
+        Path directory =
+                ClusterOptions.directory(terminal, inventory.name()).path().resolve("packages");
+        Process script = new ProcessBuilder(home.resolve(OWN_PACKAGES).toString(), directory.toString())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (script.onExit().join().exitValue() != 0) {
+            throw new IOException("failed to make a package; build one with bin/package, and name it with --package");
+        }
+        made.addAll(SkepPackage.find(Path.of(output.strip())));
+        return true;
+    }
+
+    private static List<Path> defaultDirectories(Path file) throws IOException {
+        List<Path> directories = new ArrayList<>();
+        directories.add(file.toAbsolutePath().resolveSibling(".").normalize());
+        Path home = home();
+        if (home != null) {
+            directories.addAll(List.of(home, home.resolve("target")));
+        }
+        return directories.stream().filter(Files::isDirectory).distinct().toList();
+    }
+
+    /** Returns the source tree or the installation that this command runs from. */
+    private static @Nullable Path home() throws IOException {
+        try {
+            Path home = Path.of(ClusterPlanOptions.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            while (home != null && !Files.isRegularFile(home.resolve("bin").resolve("skep"))) {
+                home = home.getParent();
+            }
+            return home;
+        } catch (URISyntaxException e) {
+            throw new IOException("failed to find the directory of skep; use --package", e);
+        }
+    }
+}

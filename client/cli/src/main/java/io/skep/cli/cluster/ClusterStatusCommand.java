@@ -1,0 +1,95 @@
+package io.skep.cli.cluster;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.TextTable;
+import io.skep.provision.apply.ClusterHosts;
+import io.skep.provision.host.HostFacts;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.inventory.InventoryReader;
+import io.skep.provision.plan.ClusterNode;
+import io.skep.provision.plan.Observation;
+import io.skep.provision.ssh.SshClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep cluster status}. */
+@Command(
+        name = "status",
+        description = "Show the state of each host. Exits with 1 unless all are ready.",
+        mixinStandardHelpOptions = true)
+final class ClusterStatusCommand implements Callable<Integer> {
+    private static final String READY = "ready";
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private ClusterOptions options = new ClusterOptions();
+
+    ClusterStatusCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Inventory inventory = InventoryReader.read(options.file());
+        Observation observed;
+        try (SshClient ssh = options.ssh();
+                ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {
+            observed = hosts.observe();
+        }
+        List<List<String>> rows = new ArrayList<>();
+        List<ClusterNode> unlisted = new ArrayList<>(
+                observed.cluster() == null ? List.of() : observed.cluster().nodes());
+        for (InventoryHost host : inventory.hosts()) {
+            HostFacts facts = observed.hosts().get(host);
+            if (facts == null) {
+                rows.add(List.of(host.name(), "", "", "", "unreachable"));
+                continue;
+            }
+            ClusterNode node = observed.node(facts);
+            unlisted.remove(node);
+            rows.add(List.of(
+                    host.name(),
+                    facts.machine().hostname(),
+                    node == null ? "" : role(node),
+                    (host.engine().text() + " " + (node == null ? "" : node.version())).strip(),
+                    state(facts, node, observed)));
+        }
+        boolean ready = rows.stream().allMatch(row -> row.getLast().equals(READY));
+        if (observed.failed().isEmpty()) {
+            unlisted.forEach(
+                    node -> rows.add(List.of("", node.hostname(), role(node), node.version(), "not in the file")));
+        }
+        rows.addFirst(List.of("HOST", "NODE", "ROLE", "ENGINE", "STATUS"));
+        TextTable.lines(rows).forEach(terminal.out()::println);
+        new ClusterProgress(terminal).printFailures(observed.failed());
+        return ready ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    }
+
+    private static String role(ClusterNode node) {
+        return node.leader() ? "leader" : node.manager() ? "manager" : "worker";
+    }
+
+    private static String state(HostFacts facts, @Nullable ClusterNode node, Observation observed) {
+        if (facts.daemon().interrupted()) {
+            return "installation interrupted";
+        }
+        if (facts.swarm() == null) {
+            return facts.daemon().isInstalled() ? "stopped" : "not installed";
+        }
+        if (node != null) {
+            return node.isHealthy() ? READY : "down";
+        }
+        if (facts.swarm().state().equals("locked")) {
+            return "locked";
+        }
+        return facts.isMember() && observed.cluster() == null ? "no leader" : "not joined";
+    }
+}

@@ -1,0 +1,67 @@
+package io.skep.cli.command;
+
+import io.skep.certs.CredentialException;
+import java.io.Console;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.Map;
+
+/**
+ * The streams, environment and clock of a command.
+ *
+ * @param secrets prompts the user without echo
+ */
+public record CommandContext(
+        PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets) {
+    /** Prompts the user for a secret. */
+    @FunctionalInterface
+    public interface SecretPrompt {
+        /**
+         * Asks once.
+         *
+         * @throws CredentialException when nobody sits there who could answer
+         */
+        char[] prompt(String question) throws CredentialException;
+    }
+
+    public static CommandContext system() {
+        return new CommandContext(
+                new PrintWriter(System.out, true, StandardCharsets.UTF_8),
+                new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+                System.getenv(),
+                InstantSource.system(),
+                CommandContext::askConsole);
+    }
+
+    /** Returns this terminal with streams that escape control characters. */
+    public CommandContext escaping() {
+        return new CommandContext(
+                new PrintWriter(new EscapingWriter(out), true),
+                new PrintWriter(new EscapingWriter(err), true),
+                environment,
+                clock,
+                secrets);
+    }
+
+    // Without a terminal, System.console() is null before JDK 22 and again since JDK 25.
+    @SuppressWarnings("SystemConsoleNull")
+    private static char[] askConsole(String question) throws CredentialException {
+        Console console = System.console();
+        if (console == null || !console.isTerminal()) {
+            throw new CredentialException("a passphrase is required, but there is no terminal to prompt on;"
+                    + " use --passphrase-file FILE or set SKEP_CA_PASSPHRASE");
+        }
+        char[] answer = console.readPassword("%s: ", question);
+        if (answer == null) {
+            throw new CredentialException("no passphrase entered");
+        }
+        return answer;
+    }
+
+    @SuppressWarnings("SystemConsoleNull")
+    public static boolean hasTerminal() {
+        Console console = System.console();
+        return console != null && console.isTerminal();
+    }
+}

@@ -1,0 +1,50 @@
+package io.skep.cli.command;
+
+import io.skep.certs.TextDecoder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the keys and passwords of the backup commands. None is an argument, which other users could see. */
+public final class SecretInput {
+    public static final String PASSPHRASE_VARIABLE = "SKEP_BACKUP_PASSPHRASE";
+
+    private static final int FILE_BYTES_MAX = 64 << 10;
+
+    private SecretInput() {}
+
+    /** Reads a small text file in any common encoding, with line feeds as line ends. */
+    public static String read(Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new IOException(file + " is a directory");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
+            if (bytes.length > FILE_BYTES_MAX) {
+                throw new IOException(file + " exceeds the limit of 64 KiB for a key or password file");
+            }
+            return TextDecoder.decode(bytes).replace("\r\n", "\n");
+        } catch (CharacterCodingException e) {
+            throw new IOException(file + " is not a text file in UTF-8 or UTF-16", e);
+        }
+    }
+
+    /** Returns the first line of the file, or else the environment variable; null if there is neither. */
+    public static @Nullable String firstLine(@Nullable Path file, String variable, CommandContext terminal)
+            throws IOException {
+        String text = file == null
+                ? terminal.environment().get(variable)
+                : read(file).lines().findFirst().orElse("");
+        if (text != null && text.isBlank()) {
+            throw new IOException((file == null ? variable : "the first line of " + file) + " is empty");
+        }
+        return text;
+    }
+
+    public static @Nullable String passphrase(@Nullable Path file, CommandContext terminal) throws IOException {
+        return firstLine(file, PASSPHRASE_VARIABLE, terminal);
+    }
+}

@@ -1,0 +1,76 @@
+package io.skep.cli.dashboard;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.dashboard.DashboardServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep dashboard}: serves the web dashboard. */
+@Command(
+        name = "dashboard",
+        description = {
+            "Serve the web dashboard on localhost until you press Ctrl-C.",
+            "The dashboard uses the same connection and permissions as the docker CLI."
+        },
+        mixinStandardHelpOptions = true)
+public final class DashboardCommand implements Callable<Integer> {
+    private static final int PORT_MAX = 65535;
+
+    private final CommandContext terminal;
+    private final InputStream keyboard;
+
+    @Mixin
+    private DaemonClient engine = new DaemonClient();
+
+    @Option(
+            names = {"-p", "--port"},
+            paramLabel = "PORT",
+            defaultValue = "0",
+            description = "Port to listen on, on localhost only (default: any free port)")
+    private int port;
+
+    public DashboardCommand(CommandContext terminal, InputStream keyboard) {
+        this.terminal = terminal;
+        this.keyboard = keyboard;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (port < 0 || port > PORT_MAX) {
+            throw new DaemonClient.RequestException(
+                    "invalid --port " + port + ": expected 1 to " + PORT_MAX + ", or 0 for any free port");
+        }
+        // Report connection errors in the terminal rather than in the browser.
+        engine.get("/version");
+        try (DashboardServer server = start()) {
+            terminal.out().println(server.newLoginUrl());
+            server.warmUp();
+            terminal.out()
+                    .println("Open this URL in a browser on this host. It works once: press Enter for a new one,"
+                            + " or Ctrl-C to stop the dashboard.");
+            for (int key = keyboard.read(); key >= 0; key = keyboard.read()) {
+                if (key == '\n') {
+                    terminal.out().println(server.newLoginUrl());
+                }
+            }
+            // Standard input is closed, as in a systemd service: run until the process is stopped.
+            new CountDownLatch(1).await();
+        }
+        return 0;
+    }
+
+    private DashboardServer start() throws IOException {
+        try {
+            return DashboardServer.start(port, engine::connect);
+        } catch (java.net.BindException e) {
+            throw new DaemonClient.RequestException("failed to listen on port " + port + ": " + e.getMessage()
+                    + "; choose another with --port, or omit it");
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.skep.cli.job;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.LogStream;
+import io.skep.common.JsonView;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep job logs}: prints the logs of one run, task by task. */
+@Command(
+        name = "logs",
+        description = {"Print the logs of one run of a job.", "To follow all runs, use docker service logs -f."},
+        mixinStandardHelpOptions = true)
+final class JobLogsCommand implements Callable<Integer> {
+    private static final Set<String> NOT_STARTED =
+            Set.of("new", "pending", "assigned", "accepted", "preparing", "ready", "rejected");
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(paramLabel = "JOB", description = "Name or ID of a job")
+    private String name = "";
+
+    @Option(names = "--run", paramLabel = "NUMBER", description = "Run to show (default: the latest)")
+    private @Nullable Long number;
+
+    @Option(
+            names = {"-t", "--timestamps"},
+            description = "Show timestamps")
+    private boolean timestamps;
+
+    JobLogsCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        JsonView job = new JsonView(daemon.get(JobCommand.path(name)));
+        List<JsonView> runs = job.list("Runs");
+        if (runs.isEmpty()) {
+            throw new DaemonClient.RequestException(
+                    "job " + job.text("Name") + " has not run yet; run it now with \"skep job run " + name + "\"");
+        }
+        JsonView run = number == null ? runs.getFirst() : JobCommand.findRun(job, number);
+        if (!print(terminal, daemon, run, timestamps)) {
+            terminal.err()
+                    .println("No task of run " + run.number("Number") + " has started; see \"skep why " + name + "\".");
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    /** Prints the logs of a run; returns false if none of its tasks has started. */
+    static boolean print(CommandContext terminal, DaemonClient daemon, JsonView run, boolean timestamps)
+            throws IOException {
+        List<JsonView> started = run.list("Tasks").stream()
+                .filter(task -> !task.text("NodeID").isEmpty() && !NOT_STARTED.contains(task.text("State")))
+                .toList();
+        for (JsonView task : started) {
+            if (started.size() > 1) {
+                terminal.err().println("==> " + task.text("Name") + " (" + task.text("State") + ") <==");
+            }
+            LogStream.print(
+                    daemon,
+                    "/tasks/" + task.text("ID") + "/logs?stdout=1&stderr=1&timestamps=" + timestamps,
+                    terminal.out(),
+                    terminal.err());
+        }
+        return !started.isEmpty();
+    }
+}

@@ -1,0 +1,121 @@
+package io.skep.cli.net;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code skep net}: checks a node's networking and rotates network keys. */
+@Command(
+        name = "net",
+        description = "Check a node's networking and rotate network encryption keys.",
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+public final class NetCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private NetCommand() {}
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new NetCommand())
+                .addSubcommand(new Check(terminal))
+                .addSubcommand(new RotateKeys());
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    /** Reports differences between a node's actual and desired network state. */
+    @Command(
+            name = "check",
+            description = {
+                "Compare a node's actual network state with the desired state, and suggest fixes.",
+                "Checks bridges, VXLAN links, addresses, routes, nftables rules and DNS responses. Also probes"
+                        + " the ports and tunnels to other nodes, and prints firewall rules for those that are blocked.",
+                "Exits with 1 if it finds a problem."
+            },
+            mixinStandardHelpOptions = true)
+    private static final class Check implements Callable<Integer> {
+        private final CommandContext terminal;
+
+        @Mixin
+        private DaemonClient engine = new DaemonClient();
+
+        @Option(
+                names = "--wait",
+                paramLabel = "SECONDS",
+                defaultValue = "10",
+                description = "Maximum time to wait for transient differences to clear (default: ${DEFAULT-VALUE})")
+        private int waitSeconds;
+
+        Check(CommandContext terminal) {
+            this.terminal = terminal;
+        }
+
+        @Override
+        public Integer call() throws IOException {
+            return print(engine.get("/skep/network/check?scope=all&wait=" + waitSeconds), terminal.out());
+        }
+    }
+
+    /** Rotates the gossip and IPsec encryption keys. */
+    @Command(
+            name = "rotate-keys",
+            description = {
+                "Rotate the gossip and IPsec encryption keys.",
+                "Replaces the oldest of the three keys of each kind without interrupting connections. Managers do this"
+                        + " automatically every 12 hours. If a node is lost or stolen, remove it from the cluster"
+                        + " and run this command three times, one minute apart, to retire every key that it knew."
+            },
+            mixinStandardHelpOptions = true)
+    private static final class RotateKeys implements Callable<Integer> {
+        @Mixin
+        private DaemonClient engine = new DaemonClient();
+
+        @Override
+        public Integer call() throws IOException {
+            engine.post("/skep/network/rotate-keys", Map.of());
+            return CommandLine.ExitCode.OK;
+        }
+    }
+
+    /** Returns how the command ends. */
+    static int print(Map<?, ?> response, PrintWriter out) {
+        List<Map<?, ?>> differences = JsonFields.objects(response, "Differences");
+        List<Map<?, ?>> paths = JsonFields.objects(response, "Paths");
+        if (differences.isEmpty() && paths.isEmpty()) {
+            out.println("No network problems found on this node.");
+            return CommandLine.ExitCode.OK;
+        }
+        for (Map<?, ?> each : differences) {
+            out.println(JsonFields.text(each, "Where") + ": " + JsonFields.message(each, "What"));
+            out.println("  > " + JsonFields.text(each, "WayOut"));
+        }
+        // One firewall usually blocks the paths to all nodes.
+        Map<List<String>, List<String>> byFix = new LinkedHashMap<>();
+        for (Map<?, ?> path : paths) {
+            byFix.computeIfAbsent(JsonFields.texts(path, "Fix"), _ -> new ArrayList<>())
+                    .add(JsonFields.message(path, "Message"));
+        }
+        byFix.forEach((fix, messages) -> {
+            messages.forEach(message -> out.println("data path: " + message));
+            out.println("  > " + String.join("\n      ", fix));
+        });
+        return CommandLine.ExitCode.SOFTWARE;
+    }
+}

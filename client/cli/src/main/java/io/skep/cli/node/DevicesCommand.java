@@ -1,0 +1,48 @@
+package io.skep.cli.node;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.common.ControlCharacters;
+import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep devices}: lists the devices that a node reports. */
+@Command(
+        name = "devices",
+        description = {
+            "List a node's devices, as the label io.skep.devices names them.",
+            "PREFIX* stands for a group that is too large to list."
+        },
+        mixinStandardHelpOptions = true)
+public final class DevicesCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(paramLabel = "NODE", description = "Name or ID of a node")
+    private String node = "";
+
+    public DevicesCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        JsonView devices = new JsonView(daemon.get("/nodes/" + ApiRequest.encode(node))).at("Devices");
+        if (devices.value() == null) {
+            throw new DaemonClient.RequestException("node " + node
+                    + " reports no devices: that needs Skep 0.2.0 with a container engine, and Skep managers");
+        }
+        PrintWriter out = terminal.out();
+        devices.list("Names").forEach(name -> out.println(ControlCharacters.escape(name.text())));
+        devices.list("Unlisted").forEach(prefix -> out.println(ControlCharacters.escape(prefix.text()) + "*"));
+        return 0;
+    }
+}

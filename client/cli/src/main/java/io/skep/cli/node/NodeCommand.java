@@ -1,0 +1,31 @@
+package io.skep.cli.node;
+
+import io.skep.cli.command.CommandContext;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep node}: what the docker CLI lacks for nodes. */
+@Command(
+        name = "node",
+        description = "Preview drains, and set how the cluster reacts to nodes that come and go.",
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+public final class NodeCommand implements Runnable {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private NodeCommand() {}
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new NodeCommand())
+                .addSubcommand(new NodePolicyCommand(terminal))
+                .addSubcommand(new NodePreviewDrainCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+}

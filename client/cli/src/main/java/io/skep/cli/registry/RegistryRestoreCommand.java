@@ -1,0 +1,46 @@
+package io.skep.cli.registry;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.command.TimeConverter;
+import io.skep.cli.engine.DaemonClient;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep registry restore}: loads the content of the registry's images from a backup. */
+@Command(
+        name = "restore",
+        description = "Load the images that the registry lists, but has lost, from the backup repository.",
+        mixinStandardHelpOptions = true)
+public final class RegistryRestoreCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Option(names = "--at", paramLabel = "TIME", converter = TimeConverter.class, description = TimeConverter.HELP)
+    private @Nullable Instant at;
+
+    RegistryRestoreCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        restore(daemon, terminal, at);
+        return CommandLine.ExitCode.OK;
+    }
+
+    public static void restore(DaemonClient daemon, CommandContext terminal, @Nullable Instant at) throws IOException {
+        Map<?, ?> response = daemon.post("/skep/registry/restore", Map.of("At", at == null ? "" : at.toString()));
+        terminal.out().println("Restored the registry's images from " + ResponseText.describeSnapshot(response) + ".");
+        ResponseText.printWarnings(terminal, response);
+    }
+}

@@ -1,0 +1,60 @@
+package io.skep.cli.secret;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep secret versions} and {@code skep config versions}. */
+@Command(name = "versions", mixinStandardHelpOptions = true)
+final class VersionsCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+    private final String kind;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(paramLabel = "NAME", description = "Name, as the docker CLI lists it")
+    private String name = "";
+
+    VersionsCommand(CommandContext terminal, String kind) {
+        this.terminal = terminal;
+        this.kind = kind;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Map<?, ?> response = daemon.get(SecretCommand.path(kind, name) + "/versions");
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("VERSION", "ID", "CREATED", "STATUS", "SERVICES")));
+        for (Map<?, ?> version : JsonFields.objects(response, "Versions")) {
+            List<String> services = JsonFields.objects(version, "Services").stream()
+                    .map(service -> JsonFields.text(service, "Name"))
+                    .toList();
+            rows.add(List.of(
+                    JsonFields.text(version, "Version"),
+                    JsonFields.text(version, "ID"),
+                    JsonFields.text(version, "CreatedAt").replaceAll("\\..*Z$", "Z"),
+                    Boolean.TRUE.equals(version.get("Current")) ? "current" : "old",
+                    services.isEmpty() ? "-" : String.join(",", services)));
+        }
+        TextTable.lines(rows).forEach(terminal.out()::println);
+        if (response.get("Rotation") instanceof Map<?, ?> rotation) {
+            terminal.out()
+                    .println("Rotation to version " + JsonFields.text(rotation, "Version") + ": "
+                            + JsonFields.text(rotation, "State")
+                            + (rotation.containsKey("Error")
+                                    ? " (" + JsonFields.message(rotation, "Error") + ")"
+                                    : ""));
+        }
+        return CommandLine.ExitCode.OK;
+    }
+}

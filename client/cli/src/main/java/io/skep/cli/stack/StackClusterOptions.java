@@ -1,0 +1,114 @@
+package io.skep.cli.stack;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.common.ByteSizes;
+import io.skep.common.ControlCharacters;
+import io.skep.compose.deploy.DeployOptions;
+import io.skep.compose.deploy.DockerLogins;
+import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.ShippingOptions;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackBuilds;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.deploy.StackPlanner;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** The options that say how a stack is compared with a cluster. As in docker stack deploy, -c is not the context. */
+final class StackClusterOptions {
+    @Option(
+            names = {"-H", "--host"},
+            paramLabel = "HOST",
+            description = "Daemon socket to connect to (default: the one that docker uses)")
+    private @Nullable String host;
+
+    @Option(names = "--context", paramLabel = "CONTEXT", description = "Docker context to use")
+    private @Nullable String context;
+
+    @Option(names = "--prune", description = "Remove the stack's services that the files no longer have")
+    private boolean prune;
+
+    @Option(names = "--with-registry-auth", description = "Send the credentials from docker login to the nodes")
+    private boolean withRegistryAuth;
+
+    @Option(
+            names = "--resolve-image",
+            paramLabel = "WHEN",
+            description = "When to ask the registry for an image's digest: always (default), changed or never")
+    private DeployOptions.Resolve resolve = DeployOptions.Resolve.ALWAYS;
+
+    @Option(
+            names = "--max-ship-size",
+            paramLabel = "SIZE",
+            converter = SizeConverter.class,
+            description = "Largest file or directory to ship to the cluster (default: 1g)")
+    private long shipBytesMax = ShippingOptions.DEFAULT_BYTES_MAX;
+
+    static final class SizeConverter implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            try {
+                return ByteSizes.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
+        }
+    }
+
+    StackApi connect() {
+        return new StackApi(new DaemonClient(host, context)::connect);
+    }
+
+    StackPlanner planner(StackApi api, StackModel stack, CommandContext terminal, Diagnostics diagnostics) {
+        RegistryLogins logins = withRegistryAuth ? new DockerLogins(terminal.environment()) : RegistryLogins.NONE;
+        ShippingOptions shipping = new ShippingOptions(
+                shipBytesMax, terminal.clock(), line -> terminal.err().println(ControlCharacters.escape(line)));
+        return new StackPlanner(api, stack, new DeployOptions(prune, resolve, logins, shipping), diagnostics);
+    }
+
+    /** Validates the stack, then builds its images, and plans with them. */
+    StackPlan buildAndPlan(StackApi api, StackModel stack, CommandContext terminal, Diagnostics diagnostics)
+            throws IOException, InterruptedException {
+        StackPlanner planner = planner(api, stack, terminal, diagnostics);
+        StackPlan plan = planner.planBeforeBuilds();
+        if (stack.services().stream().allMatch(service -> service.build() == null)) {
+            return plan;
+        }
+        StackBuilds.DockerRunner docker =
+                (arguments, environment, input) -> docker(arguments, environment, input, terminal.err());
+        return planner.plan(new StackBuilds(api, docker, diagnostics, terminal.err()::println).build(stack));
+    }
+
+    private int docker(List<String> arguments, Map<String, String> environment, String input, PrintWriter output)
+            throws IOException, InterruptedException {
+        ProcessBuilder command =
+                new ProcessBuilder(new DaemonClient(host, context).docker(arguments)).redirectErrorStream(true);
+        command.environment().putAll(environment);
+        Process process = command.start();
+        try {
+            Thread copier = Thread.ofVirtual()
+                    .start(() -> process.inputReader(UTF_8).lines().forEach(output::println));
+            try (OutputStream in = process.getOutputStream()) {
+                in.write(input.getBytes(UTF_8));
+            } catch (IOException e) {
+                // It exited early; its output and exit code say why.
+            }
+            copier.join();
+            return process.waitFor();
+        } finally {
+            process.destroy();
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.skep.cli.stack;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.spec.DeployedStack;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep stack config}: prints the merged files, and checks them without a cluster. */
+@Command(
+        name = "config",
+        description = {
+            "Print the merged Compose files with their variables replaced, and check their keys.",
+            "Needs no cluster. Fails if a key prevents the deployment."
+        },
+        mixinStandardHelpOptions = true)
+final class StackConfigCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private StackFileOptions files = new StackFileOptions();
+
+    @Option(
+            names = {"-q", "--quiet"},
+            description = "Only check the files")
+    private boolean quiet;
+
+    StackConfigCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        return StackFindings.report(terminal.err(), diagnostics -> {
+            ComposeProject project = files.load(terminal.environment(), diagnostics);
+            if (!quiet) {
+                terminal.out().print(project.toYaml());
+                terminal.out().flush();
+            }
+            var _ = files.convert(project, DeployedStack.NONE, diagnostics);
+            return 0;
+        });
+    }
+}

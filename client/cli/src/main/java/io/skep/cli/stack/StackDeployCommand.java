@@ -1,0 +1,76 @@
+package io.skep.cli.stack;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackChange;
+import io.skep.compose.deploy.StackDeployer;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep stack deploy}: validates, builds and applies Compose files, and waits for the tasks. */
+@Command(
+        name = "deploy",
+        description = {
+            "Create or update a stack from Compose files, and wait until it runs.",
+            "Validates everything first, updates only the objects that changed, and rolls back an update that fails."
+        },
+        mixinStandardHelpOptions = true)
+final class StackDeployCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private StackFileOptions files = new StackFileOptions();
+
+    @Mixin
+    private StackClusterOptions cluster = new StackClusterOptions();
+
+    @Option(names = "--no-build", description = "Build nothing: use a service's image, or keep the deployed one")
+    private boolean noBuild;
+
+    @Option(
+            names = {"-d", "--detach"},
+            description = "Exit once the changes are submitted; in an update, that is after its migration jobs")
+    private boolean detach;
+
+    @Option(names = "--no-rollback", description = "Leave a failed update as it is, to inspect it")
+    private boolean noRollback;
+
+    @Mixin
+    private StackWaitOptions wait = new StackWaitOptions();
+
+    StackDeployCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        try (StackApi api = cluster.connect()) {
+            StackPlan plan = StackFindings.report(terminal.err(), diagnostics -> {
+                StackModel stack = files.convert(api, terminal.environment(), diagnostics);
+                return noBuild
+                        ? cluster.planner(api, stack, terminal, diagnostics).plan(Map.of())
+                        : cluster.buildAndPlan(api, stack, terminal, diagnostics);
+            });
+            StackOutput output = new StackOutput(terminal);
+            StackDeployer.Waiting waiting = new StackDeployer.Waiting(
+                    detach, !noRollback, wait.timeout(), terminal.clock(), wait.progress(output));
+            try {
+                new StackDeployer(api, output::print).deploy(plan, waiting);
+            } catch (DeployFailedException e) {
+                throw output.explain(e);
+            }
+            boolean changed =
+                    plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
+            output.print("Stack " + plan.name()
+                    + (!changed ? " is up to date." : detach ? " is submitted." : " is deployed."));
+            return 0;
+        }
+    }
+}

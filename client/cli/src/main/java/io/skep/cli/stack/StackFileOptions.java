@@ -1,0 +1,147 @@
+package io.skep.cli.stack;
+
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackPlanner;
+import io.skep.compose.file.ComposeInput;
+import io.skep.compose.file.ComposeLoader;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.ComposeSource;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.LocalProjectFiles;
+import io.skep.compose.file.ProjectPaths;
+import io.skep.compose.spec.BindOptions;
+import io.skep.compose.spec.DeployedStack;
+import io.skep.compose.spec.RelativeBinds;
+import io.skep.compose.spec.StackConverter;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The options that say which Compose files make a stack, and how to read them. */
+final class StackFileOptions {
+    private static final List<String> DEFAULT_FILES =
+            List.of("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml");
+    private static final Path HERE = Path.of("");
+
+    @Parameters(
+            paramLabel = "NAME",
+            arity = "0..1",
+            description = "Name of the stack (default: name in the file, or its directory)")
+    private String name = "";
+
+    @Option(
+            names = {"-c", "--compose-file"},
+            paramLabel = "FILE",
+            split = ",",
+            description = "Compose file, or - for standard input; later ones override earlier ones"
+                    + " (default: compose.yaml or docker-compose.yml, with its override file)")
+    private List<String> files = new ArrayList<>();
+
+    @Option(
+            names = "--project-directory",
+            paramLabel = "DIR",
+            description = "Base of relative paths, with the .env file (default: directory of the first file)")
+    private @Nullable Path directory;
+
+    @Option(names = "--env-file", paramLabel = "FILE", description = "File of variables to read instead of .env")
+    private List<String> variableFiles = new ArrayList<>();
+
+    @Option(
+            names = "--profile",
+            paramLabel = "PROFILE",
+            split = ",",
+            description = "Profile to activate, or * for all (default: COMPOSE_PROFILES)")
+    private List<String> profiles = new ArrayList<>();
+
+    @Option(
+            names = "--ignore",
+            paramLabel = "KEY",
+            split = ",",
+            description = "Key to leave out, such as cpu_shares, or web.cpu_shares for one service")
+    private List<String> ignored = new ArrayList<>();
+
+    @Option(
+            names = "--relative-binds",
+            paramLabel = "MODE",
+            description =
+                    "Bind mounts of relative paths: ship sends the files to the nodes (default); config turns files"
+                            + " into configs; volume also turns directories into empty pinned volumes; host mounts the same"
+                            + " absolute paths on the nodes")
+    private RelativeBinds binds = RelativeBinds.SHIP;
+
+    @Option(
+            names = "--overwrite",
+            paramLabel = "PATH",
+            description =
+                    "Mounted file or directory whose content replaces that in its volume; the replaced files are kept aside")
+    private List<String> overwrite = new ArrayList<>();
+
+    ComposeProject load(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
+        List<String> paths = files.isEmpty() ? defaultFiles(Objects.requireNonNullElse(directory, HERE)) : files;
+        // A pipe, as from <(envsubst), is in no project's directory.
+        Path first = Path.of(paths.getFirst());
+        Path parent = Files.isRegularFile(first) && !first.startsWith("/dev") ? first.getParent() : null;
+        Path base = directory != null ? directory : Objects.requireNonNullElse(parent, HERE);
+        return ComposeLoader.load(
+                new ComposeInput(
+                        name,
+                        read(paths),
+                        new LocalProjectFiles(base),
+                        read(variableFiles),
+                        environment,
+                        Set.copyOf(profiles),
+                        Set.copyOf(ignored)),
+                diagnostics);
+    }
+
+    /** Reads the files, and converts them for the cluster's present stack. */
+    StackModel convert(StackApi api, Map<String, String> environment, Diagnostics diagnostics) throws IOException {
+        ComposeProject project = load(environment, diagnostics);
+        return convert(project, StackPlanner.deployed(api, project.name()), diagnostics);
+    }
+
+    StackModel convert(ComposeProject project, DeployedStack deployed, Diagnostics diagnostics) throws IOException {
+        if (!overwrite.isEmpty() && binds != RelativeBinds.SHIP) {
+            throw new IOException("--overwrite applies to shipped files; remove --relative-binds");
+        }
+        Set<String> paths =
+                overwrite.stream().map(path -> ProjectPaths.resolve(".", path)).collect(Collectors.toSet());
+        return StackConverter.convert(project, new BindOptions(binds, paths), deployed, diagnostics);
+    }
+
+    private static List<String> defaultFiles(Path directory) throws IOException {
+        List<String> found = Stream.of(".", ".override.")
+                .flatMap(infix -> DEFAULT_FILES.stream()
+                        .map(file -> directory.resolve(file.replace(".", infix)))
+                        .filter(Files::isRegularFile)
+                        .limit(1))
+                .map(Path::toString)
+                .toList();
+        if (DEFAULT_FILES.stream().map(directory::resolve).noneMatch(Files::isRegularFile)) {
+            throw new IOException("found no compose.yaml or docker-compose.yml; name a file with -c");
+        }
+        return found;
+    }
+
+    private static List<ComposeSource> read(List<String> paths) throws IOException {
+        List<ComposeSource> sources = new ArrayList<>();
+        for (String path : paths) {
+            sources.add(
+                    path.equals("-")
+                            ? new ComposeSource("stdin", System.in.readNBytes(ComposeSource.BYTES_MAX + 1))
+                            : new ComposeSource(path, new LocalProjectFiles(HERE).read(path)));
+        }
+        return sources;
+    }
+}

@@ -1,0 +1,69 @@
+package io.skep.cli.stack;
+
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackListing;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep stack ls}: lists the stacks. */
+@Command(name = "ls", description = "List stacks, with their running tasks and ports.", mixinStandardHelpOptions = true)
+final class StackListCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    StackListCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        List<StackListing.Stack> stacks;
+        try (StackApi api = new StackApi(daemon::connect)) {
+            stacks = new StackListing(api).stacks();
+        }
+        if (format.isJson()) {
+            terminal.out()
+                    .println(StackApi.json(
+                            stacks.stream().map(StackListCommand::json).toList()));
+            return 0;
+        }
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("NAME", "SERVICES", "TASKS", "PORTS"));
+        for (StackListing.Stack stack : stacks) {
+            rows.add(List.of(
+                    printable(stack.name()),
+                    String.valueOf(stack.services()),
+                    stack.running() + "/" + stack.desired(),
+                    printable(String.join(", ", stack.ports()))));
+        }
+        TextTable.lines(rows).forEach(terminal.out()::println);
+        return 0;
+    }
+
+    private static Map<String, Object> json(StackListing.Stack stack) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("Name", stack.name());
+        fields.put("Services", stack.services());
+        fields.put("RunningTasks", stack.running());
+        fields.put("DesiredTasks", stack.desired());
+        fields.put("Ports", stack.ports());
+        return fields;
+    }
+}

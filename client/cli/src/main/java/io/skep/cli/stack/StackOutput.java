@@ -1,0 +1,42 @@
+package io.skep.cli.stack;
+
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.status.WhyCommand;
+import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.StackWaiter.Failure;
+import io.skep.dashboard.UserErrorText;
+import java.io.PrintWriter;
+import java.util.Map;
+
+/** Prints the progress and the failures of the stack commands. */
+record StackOutput(CommandContext terminal) {
+    void print(String line) {
+        terminal.out().println(printable(UserErrorText.clean(line)));
+    }
+
+    /** Prints the services that only wait in one line, and then each cause in full. */
+    DeployFailedException explain(DeployFailedException failure) {
+        PrintWriter err = terminal.err();
+        if (!failure.blocked().isEmpty()) {
+            err.println();
+            err.println("Not started, because a dependency did not come up: " + Failure.names(failure.blocked()));
+        }
+        for (Failure cause : failure.causes()) {
+            err.println();
+            err.println("Service " + cause.service() + " did not come up: "
+                    + printable(UserErrorText.clean(cause.status())));
+            if (cause.why().value() instanceof Map<?, ?> why) {
+                WhyCommand.print(why, err);
+            }
+            if (!cause.log().isEmpty()) {
+                err.println();
+                err.println("Last log lines of task " + cause.task() + ":");
+                cause.log().forEach(line -> err.println("  " + line));
+            }
+        }
+        err.println();
+        return failure;
+    }
+}

@@ -1,0 +1,68 @@
+package io.skep.cli.stack;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.DockerLogins;
+import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackRollback;
+import io.skep.compose.deploy.StackWaiter;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep stack rollback}: undoes the last deployment of a stack. */
+@Command(
+        name = "rollback",
+        description = {
+            "Return a stack's services, shipped files, secrets and configs to the previous deploy.",
+            "The data in volumes stays as it is."
+        },
+        mixinStandardHelpOptions = true)
+final class StackRollbackCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private StackTarget target = new StackTarget();
+
+    @Option(
+            names = {"-d", "--detach"},
+            description = "Exit once the changes are submitted")
+    private boolean detach;
+
+    @Option(names = "--with-registry-auth", description = "Send the credentials from docker login to the nodes")
+    private boolean withRegistryAuth;
+
+    @Mixin
+    private StackWaitOptions wait = new StackWaitOptions();
+
+    StackRollbackCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        String stack = target.name(terminal);
+        StackOutput output = new StackOutput(terminal);
+        RegistryLogins logins = withRegistryAuth ? new DockerLogins(terminal.environment()) : RegistryLogins.NONE;
+        try (StackApi api = target.connect()) {
+            StackRollback.Result result = new StackRollback(api, stack, logins, output::print).undoLastDeployment();
+            List<StackWaiter.Failure> failures = detach
+                    ? List.of()
+                    : new StackWaiter(api, stack, terminal.clock(), wait.timeout(), wait.progress(output))
+                            .await(result);
+            if (!failures.isEmpty()) {
+                throw output.explain(
+                        new DeployFailedException("roll back", stack, failures, "the previous specs are restored"));
+            }
+            output.print("Stack " + stack
+                    + (!result.changed()
+                            ? " is already as it was before its last deploy."
+                            : detach ? " is being rolled back." : " is rolled back."));
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.skep.cli.stack;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.file.Diagnostics;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The options that name a deployed stack and its cluster. */
+final class StackTarget {
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(
+            paramLabel = "NAME",
+            arity = "0..1",
+            description = "Name of the stack (default: the one that deploy takes from the files in this directory)")
+    private @Nullable String name;
+
+    StackApi connect() {
+        return new StackApi(daemon::connect);
+    }
+
+    String name(CommandContext terminal) throws IOException {
+        if (name != null) {
+            return name;
+        }
+        try {
+            return new StackFileOptions()
+                    .load(terminal.environment(), new Diagnostics())
+                    .name();
+        } catch (IOException e) {
+            throw new IOException(
+                    "this directory has no valid Compose file to take the stack's name from; name one from skep stack ls",
+                    e);
+        }
+    }
+}

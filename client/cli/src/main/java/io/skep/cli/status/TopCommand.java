@@ -1,0 +1,149 @@
+package io.skep.cli.status;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.OutputFormat;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** {@code skep top}: live CPU and memory by node and service. */
+@Command(
+        name = "top",
+        description = {
+            "Show live CPU and memory usage by node and service.",
+            "On a terminal it refreshes until Ctrl-C; otherwise it prints one sample."
+        },
+        mixinStandardHelpOptions = true)
+public final class TopCommand implements Callable<Integer> {
+    private static final String PATH = "/skep/usage";
+    private static final String HOME = "\033[H";
+    private static final String CLEAR_BELOW = "\033[J";
+
+    /** Its streams do not escape, so that the screen can be redrawn. */
+    private final CommandContext raw;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Option(
+            names = "--sort",
+            paramLabel = "COLUMN",
+            converter = OrderConverter.class,
+            description = "Sort by cpu, memory or name (default: cpu)")
+    private UsageTables.Order order = UsageTables.Order.CPU;
+
+    @Option(
+            names = "--interval",
+            paramLabel = "DURATION",
+            converter = IntervalConverter.class,
+            description = "Time between refreshes (default: 2s)")
+    private Duration interval = Duration.ofSeconds(2);
+
+    @Option(names = "--no-stream", description = "Print one sample with all rows, and exit")
+    private boolean noStream;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            converter = OutputFormat.Converter.class,
+            description = "Output format: text, or json for one sample that includes tasks (default: text)")
+    private OutputFormat format = OutputFormat.TEXT;
+
+    private record ScreenSize(int rows, int columns) {}
+
+    static final class OrderConverter implements ITypeConverter<UsageTables.Order> {
+        @Override
+        public UsageTables.Order convert(String text) {
+            try {
+                return UsageTables.Order.valueOf(text.toUpperCase(Locale.ROOT));
+            } catch (IllegalArgumentException _) {
+                throw new TypeConversionException("expected cpu, memory or name");
+            }
+        }
+    }
+
+    static final class IntervalConverter implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) {
+            Duration interval = new DurationConverter().convert(text);
+            if (interval.isZero()) {
+                throw new TypeConversionException("expected at least 1s");
+            }
+            return interval;
+        }
+    }
+
+    public TopCommand(CommandContext raw) {
+        this.raw = raw;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        PrintWriter out = raw.escaping().out();
+        if (format == OutputFormat.JSON) {
+            out.println(DaemonClient.json(daemon.get(PATH + "?tasks=1")));
+        } else if (noStream || !CommandContext.hasTerminal()) {
+            new UsageTables(daemon.get(PATH), order).lines(Integer.MAX_VALUE).forEach(out::println);
+        } else {
+            refresh(daemon.get(PATH));
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    /** Once the first request has succeeded, it outlasts a restart of the manager. */
+    private void refresh(Map<?, ?> first) throws InterruptedException {
+        Map<?, ?> usage = first;
+        String failure = "";
+        while (true) {
+            ScreenSize size = screenSize();
+            List<String> lines = failure.isEmpty()
+                    ? new UsageTables(usage, order).lines(size.rows() - 1)
+                    : List.of("retrying: " + failure);
+            StringBuilder screen = new StringBuilder(HOME + CLEAR_BELOW);
+            lines.forEach(line -> screen.append(line, 0, Math.min(line.length(), size.columns()))
+                    .append('\n'));
+            raw.out().print(screen);
+            raw.out().flush();
+            Thread.sleep(interval);
+            try {
+                usage = daemon.get(PATH);
+                failure = "";
+            } catch (IOException e) {
+                failure = JsonFields.printable(e.getMessage());
+            }
+        }
+    }
+
+    private static ScreenSize screenSize() throws InterruptedException {
+        ScreenSize standard = new ScreenSize(24, 120);
+        try {
+            Process stty = new ProcessBuilder("stty", "size")
+                    .redirectInput(ProcessBuilder.Redirect.INHERIT)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            String size = new String(stty.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
+            if (stty.waitFor() != 0 || !size.matches("[1-9][0-9]{0,4} [1-9][0-9]{0,4}")) {
+                return standard;
+            }
+            String[] numbers = size.split(" ", 2);
+            return new ScreenSize(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]));
+        } catch (IOException _) {
+            // Windows has no stty.
+            return standard;
+        }
+    }
+}

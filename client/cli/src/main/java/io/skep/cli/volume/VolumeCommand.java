@@ -1,0 +1,75 @@
+package io.skep.cli.volume;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.transfer.TransferConnection;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep volume}: manages the volumes of all nodes. Each subcommand is a class of its own. */
+@Command(
+        name = "volume",
+        description = {
+            "Manage the volumes of all nodes.",
+            "A pinned volume has an owner node, and its tasks run only there."
+        },
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+public final class VolumeCommand implements Runnable {
+    public static final String PATH = "/skep/volumes";
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private VolumeCommand() {}
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new VolumeCommand())
+                .addSubcommand(new VolumeAdoptCommand(terminal))
+                .addSubcommand(new VolumeExportCommand(terminal))
+                .addSubcommand(new VolumeImportCommand(terminal))
+                .addSubcommand(new VolumeInspectCommand(terminal))
+                .addSubcommand(new VolumeListCommand(terminal))
+                .addSubcommand(new VolumeMoveCommand(terminal))
+                .addSubcommand(new VolumePolicyCommand(terminal))
+                .addSubcommand(new VolumeReleaseCommand(terminal))
+                .addSubcommand(new VolumeRestoreCommand(terminal))
+                .addSubcommand(new VolumeRemoveCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    /** Returns the API path of a volume. */
+    public static String path(String name) throws IOException {
+        if (name.isEmpty() || name.contains("/")) {
+            throw new DaemonClient.RequestException("invalid volume name \"" + name + "\"; see \"skep volume ls\"");
+        }
+        return PATH + "/" + ApiRequest.encode(name);
+    }
+
+    /** Starts an import or export, and prints the node's progress and warnings. */
+    static TransferConnection transfer(CommandContext terminal, DaemonClient daemon, String path) throws IOException {
+        return TransferConnection.open(
+                daemon,
+                path,
+                line -> terminal.out().println("  " + line),
+                text -> terminal.err().println("WARNING: " + text));
+    }
+
+    static void printStaleCopies(CommandContext terminal, String name, Map<?, ?> response) {
+        for (String node : JsonFields.texts(response, "StaleCopies")) {
+            terminal.out()
+                    .println("Node " + node + " keeps a stale copy, which no task uses. Delete it with: skep volume rm "
+                            + name + " --node " + node);
+        }
+    }
+}

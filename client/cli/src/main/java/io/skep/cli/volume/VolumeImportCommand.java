@@ -1,0 +1,99 @@
+package io.skep.cli.volume;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.transfer.DirectoryUpload;
+import io.skep.cli.transfer.TransferConnection;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code skep volume import}: replaces the data of a volume with a copy of a directory. */
+@Command(
+        name = "import",
+        description = {
+            "Copy a directory into a volume, with numeric owners, modes, times and links.",
+            "The volume is created and pinned if necessary, and must not be in use. Its former data is kept in another"
+                    + " volume. The copy is verified; repeat an interrupted command to resume it."
+        },
+        mixinStandardHelpOptions = true)
+final class VolumeImportCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Mixin
+    private VolumeTransferOptions options = new VolumeTransferOptions();
+
+    @Option(names = "--node", paramLabel = "NODE", description = "Read DIR on this node, and pin the volume to it")
+    private String node = "";
+
+    @Option(
+            names = "--to",
+            paramLabel = "NODE",
+            description = "Node to pin the volume to (default: its owner, or else the manager that you connect to)")
+    private String target = "";
+
+    VolumeImportCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        String name = options.name();
+        String directory = options.directory();
+        if (!node.isEmpty() && !target.isEmpty()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "specify either --node or --to; to change the node afterwards, move the volume");
+        }
+        if (directory.isEmpty() || (node.isEmpty() && !Files.isDirectory(Path.of(directory)))) {
+            throw new DaemonClient.RequestException(
+                    "\"" + directory + "\" is not a directory on this computer; for one on a node, add --node NODE");
+        }
+        String path = VolumeCommand.path(name) + "/import";
+        String query = node.isEmpty() ? "?node=" + ApiRequest.encode(target) : options.queryOn(node);
+        String receipt;
+        try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), path + query)) {
+            terminal.out().println("Importing " + directory + " into volume " + name + ".");
+            if (node.isEmpty()) {
+                new DirectoryUpload(
+                                Path.of(directory).toRealPath(),
+                                transfer,
+                                line -> terminal.out().println("  " + line))
+                        .run();
+            }
+            receipt = transfer.awaitEnd();
+        } catch (AccessDeniedException e) {
+            throw new DaemonClient.RequestException("failed to read " + e.getFile()
+                    + ": permission denied; run the command as root, or with --node if the directory is on a node");
+        } catch (NoSuchFileException e) {
+            throw new DaemonClient.RequestException(e.getFile()
+                    + " vanished during the import; stop the application that writes to it, and repeat the command");
+        }
+        Map<?, ?> result = options.daemon().post(path + "/commit?" + receipt, Map.of());
+        terminal.out()
+                .println("Imported and verified. Volume " + name + " is pinned to node "
+                        + JsonFields.text(result, "Node") + ".");
+        String replaced = JsonFields.text(result, "Replaced");
+        if (!replaced.isEmpty()) {
+            terminal.out().println("Its former data is kept. Delete it with: skep volume rm " + replaced);
+        }
+        VolumeCommand.printStaleCopies(terminal, name, result);
+        return CommandLine.ExitCode.OK;
+    }
+}

@@ -1,0 +1,101 @@
+package io.skep.cli.volume;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep volume ls}: lists the volumes of all nodes, one row per copy. */
+@Command(name = "ls", description = "List the volumes of all nodes.", mixinStandardHelpOptions = true)
+final class VolumeListCommand implements Callable<Integer> {
+    private static final String NONE = "-";
+    private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Option(
+            names = {"-a", "--all"},
+            description = "Include anonymous volumes")
+    private boolean all;
+
+    @Option(names = "--no-size", description = "Do not measure sizes, which reads every directory of every volume")
+    private boolean noSize;
+
+    @Option(names = "--json", description = "Print the daemon's response as JSON")
+    private boolean json;
+
+    VolumeListCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Map<?, ?> response = daemon.get(VolumeCommand.PATH + "?all=" + all + "&size=" + !noSize);
+        if (json) {
+            terminal.out().println(DaemonClient.json(response));
+            return CommandLine.ExitCode.OK;
+        }
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP"));
+        for (Map<?, ?> volume : JsonFields.objects(response, "Volumes")) {
+            List<Map<?, ?>> copies = new ArrayList<>(JsonFields.objects(volume, "Copies"));
+            if ("".equals(volume.get("NodeID")) && !Boolean.TRUE.equals(volume.get("Ambiguous"))) {
+                copies.addFirst(Map.of("Node", NONE, "NodeID", "", "Status", "unassigned"));
+            } else if ("shared".equals(volume.get("Kind"))) {
+                // No node has a copy of it. The row names its latest writer.
+                copies.addFirst(Map.of(
+                        "Node",
+                        JsonFields.text(volume, "Node"),
+                        "NodeID",
+                        JsonFields.text(volume, "NodeID"),
+                        "Status",
+                        volume.containsKey("Hold") ? "held" : "current"));
+            }
+            copies.forEach(copy -> rows.add(row(volume, copy)));
+        }
+        TextTable.lines(rows).forEach(terminal.out()::println);
+        ResponseText.printWarnings(terminal, response);
+        return CommandLine.ExitCode.OK;
+    }
+
+    private static List<String> row(Map<?, ?> volume, Map<?, ?> copy) {
+        boolean used = !volume.containsKey("NodeID")
+                || JsonFields.text(volume, "NodeID").equals(JsonFields.text(copy, "NodeID"));
+        List<String> services = JsonFields.texts(volume, "Services");
+        return List.of(
+                JsonFields.text(volume, "Name"),
+                JsonFields.text(volume, "Kind"),
+                JsonFields.text(copy, "Node"),
+                JsonFields.text(copy, "Status"),
+                copy.get("Size") instanceof Number size ? size(size.doubleValue()) : NONE,
+                used && !services.isEmpty() ? String.join(",", services) : NONE,
+                used && volume.get("LastBackup") instanceof Map<?, ?> backup
+                        ? JsonFields.text(backup, "Time").replaceAll("\\..*Z$", "Z")
+                        : NONE);
+    }
+
+    /** Formats a size in decimal units, as the docker CLI does. */
+    private static String size(double bytes) {
+        int unit = 0;
+        double value = bytes;
+        while (value >= 1000 && unit < UNITS.size() - 1) {
+            value /= 1000;
+            unit++;
+        }
+        return String.format(Locale.ROOT, unit == 0 ? "%.0f%s" : "%.1f%s", value, UNITS.get(unit));
+    }
+}

@@ -1,0 +1,146 @@
+package io.skep.cli.volume;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.Polling;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code skep volume move}: starts a move and shows its progress, or cancels it. */
+@Command(
+        name = "move",
+        description = {
+            "Move a pinned volume and its tasks to another node.",
+            "The data is copied while the tasks run, and they stop only for the last changes. The other pinned volumes"
+                    + " of these tasks move too. The move continues if this command is interrupted; repeat the command"
+                    + " to follow it again."
+        },
+        mixinStandardHelpOptions = true)
+final class VolumeMoveCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(paramLabel = "NAME", description = "Volume name")
+    private String name = "";
+
+    @Option(names = "--to", paramLabel = "NODE", description = "Node to move the volume to")
+    private String node = "";
+
+    @Option(
+            names = "--keep",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "How long the old node keeps its copy, such as 0, 12h or 30d (default: 7d)")
+    private @Nullable Duration keep;
+
+    @Option(
+            names = {"-d", "--detach"},
+            description = "Start the move and exit")
+    private boolean detach;
+
+    @Option(names = "--cancel", description = "Cancel the volume's move; its tasks continue on the old node")
+    private boolean cancel;
+
+    VolumeMoveCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (cancel ? !node.isEmpty() || keep != null || detach : node.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "specify either --to NODE, or --cancel alone");
+        }
+        String path = VolumeCommand.path(name) + "/move";
+        if (cancel) {
+            Map<?, ?> move = daemon.delete(path);
+            terminal.out()
+                    .println("Cancelled the move. " + volumes(move, "Volume", " stays", " stay") + " on node "
+                            + JsonFields.text(move, "From") + ".");
+            return CommandLine.ExitCode.OK;
+        }
+        Map<String, Object> request = new HashMap<>(Map.of("Node", node));
+        if (keep != null) {
+            request.put("Retention", TimeUnit.NANOSECONDS.convert(keep));
+        }
+        Map<?, ?> move = daemon.post(path, request);
+        terminal.out()
+                .println("Moving " + volumes(move, "volume", "", "") + " from " + JsonFields.text(move, "From") + " to "
+                        + JsonFields.text(move, "To") + ".");
+        return detach ? CommandLine.ExitCode.OK : finish(follow(path, move));
+    }
+
+    private static String volumes(Map<?, ?> move, String noun, String singular, String plural) {
+        List<String> names = JsonFields.texts(move, "Volumes");
+        return names.size() == 1
+                ? noun + " " + names.getFirst() + singular
+                : noun + "s " + String.join(", ", names) + plural;
+    }
+
+    /** Prints each new status, and returns the move when it has ended. */
+    private Map<?, ?> follow(String path, Map<?, ?> started) throws IOException, InterruptedException {
+        Map<?, ?> move = started;
+        String printed = "";
+        while (!List.of("completed", "failed", "cancelled").contains(JsonFields.text(move, "Phase"))) {
+            String message = JsonFields.text(move, "Message");
+            if (!message.equals(printed)) {
+                terminal.out().println("  " + message);
+                printed = message;
+            }
+            move = Polling.get(
+                    terminal,
+                    daemon,
+                    path + "?after=" + ApiRequest.encode(JsonFields.text(move, "Version")),
+                    "the move");
+            if (!JsonFields.text(move, "ID").equals(JsonFields.text(started, "ID"))) {
+                throw new DaemonClient.RequestException(
+                        "this move has ended and another has started; see \"skep volume inspect " + name + "\"");
+            }
+        }
+        return move;
+    }
+
+    private int finish(Map<?, ?> move) throws IOException {
+        String source = JsonFields.text(move, "From");
+        String phase = JsonFields.text(move, "Phase");
+        if (!phase.equals("completed")) {
+            throw new DaemonClient.RequestException(
+                    "the move " + (phase.equals("cancelled") ? "was " : "") + JsonFields.text(move, "Message") + "\n"
+                            + volumes(move, "Volume", " stays", " stay") + " on node " + source + ".");
+        }
+        terminal.out().println("Moved " + volumes(move, "volume", "", "") + " to " + JsonFields.text(move, "To") + ".");
+        if (move.get("Retention") instanceof Number nanos && nanos.longValue() > 0) {
+            Instant expiry =
+                    Instant.parse(JsonFields.text(move, "PhaseStartedAt")).plusNanos(nanos.longValue());
+            terminal.out()
+                    .println("Node " + source + " keeps the old data until " + expiry.truncatedTo(ChronoUnit.SECONDS)
+                            + ". To delete it now:");
+            JsonFields.texts(move, "Volumes")
+                    .forEach(each -> terminal.out().println("  skep volume rm " + each + " --node " + source));
+        }
+        return CommandLine.ExitCode.OK;
+    }
+}

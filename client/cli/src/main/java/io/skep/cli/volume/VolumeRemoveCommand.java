@@ -1,0 +1,56 @@
+package io.skep.cli.volume;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.ResponseText;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep volume rm}: deletes volumes or stale copies. */
+@Command(
+        name = "rm",
+        description = "Delete volumes that no service uses, with all their copies, or one copy with --node.",
+        mixinStandardHelpOptions = true)
+final class VolumeRemoveCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(arity = "1..*", paramLabel = "NAME", description = "Volume name")
+    private List<String> names = List.of();
+
+    @Option(names = "--node", paramLabel = "NODE", description = "Delete only the stale or unpinned copy on this node")
+    private @Nullable String node;
+
+    @Option(
+            names = {"-f", "--force"},
+            description = "Forget the copies on nodes that are down or run Docker Engine, without deleting them")
+    private boolean force;
+
+    VolumeRemoveCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        // An unset shell variable must not turn the removal of one copy into that of all.
+        if (node != null && node.isEmpty()) {
+            throw new DaemonClient.RequestException("--node is empty; name a node, or omit the option");
+        }
+        String query = "?force=" + force + (node == null ? "" : "&node=" + ApiRequest.encode(node));
+        for (String name : names) {
+            ResponseText.printWarnings(terminal, daemon.delete(VolumeCommand.path(name) + query));
+            terminal.out().println(name);
+        }
+        return CommandLine.ExitCode.OK;
+    }
+}

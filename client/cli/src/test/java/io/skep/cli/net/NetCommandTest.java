@@ -1,0 +1,27 @@
+package io.skep.cli.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class NetCommandTest {
+    private final StringWriter out = new StringWriter();
+
+    @Test
+    void printsDifferencesWithFixes() {
+        Map<String, String> difference = Map.of("Where", "network größe", "What", "it is gone", "WayOut", "make it");
+        assertThat(NetCommand.print(Map.of("Differences", List.of(difference)), new PrintWriter(out, true)))
+                .isEqualTo(1);
+        assertThat(out.toString()).isEqualTo("network größe: it is gone\n  > make it\n");
+    }
+
+    @Test
+    void succeedsWithoutDifferences() {
+        assertThat(NetCommand.print(Map.of("Differences", List.of()), new PrintWriter(out, true)))
+                .isZero();
+    }
+}

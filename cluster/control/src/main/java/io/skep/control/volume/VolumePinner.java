@@ -24,9 +24,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,42 +40,56 @@ public final class VolumePinner implements Loop {
     private static final int EXEMPT_MAX = 1000;
 
     private final IdSource ids;
+    private final MountIndex index = new MountIndex();
+    private Turn turn = new Turn(index);
 
-    /** The IDs of the services that mount each name. Names with a slot number are not indexed. */
-    private final Map<String, Set<String>> servicesByName = new HashMap<>();
+    /** The work and the caches of one turn. Events and surveys fill it, and it is discarded when the turn is over. */
+    private static final class Turn {
+        final Set<String> servicesToCheck = new LinkedHashSet<>();
+        boolean checkAll;
 
-    private final Set<String> servicesWithSlotNames = new TreeSet<>();
+        /**
+         * The services whose spec has changed. Only they change existing records, so that a new leader changes none.
+         */
+        final Set<String> changedServices = new HashSet<>();
 
-    /** These three are computed on demand and kept for one turn, by volume name and by service ID. */
-    private @Nullable Map<String, List<Use>> slotUses;
+        final Surveys surveys = new Surveys();
+        final VolumeUseCache uses;
 
-    private final Map<String, Map<String, List<Task>>> tasksByService = new HashMap<>();
-    private final Map<String, Set<String>> awaitedByService = new HashMap<>();
+        Turn(MountIndex index) {
+            uses = new VolumeUseCache(index);
+        }
 
-    /** The services whose spec has changed. Only they change existing records, so that a new leader changes none. */
-    private final Set<String> changedServices = new HashSet<>();
+        void serviceChanged(String id) {
+            servicesToCheck.add(id);
+            changedServices.add(id);
+        }
+    }
 
-    private final Set<String> servicesToCheck = new LinkedHashSet<>();
-    private boolean checkAll = true;
+    /** The merged volume surveys of a step's commands. */
+    private static final class Surveys {
+        final Set<String> nodeIds = new HashSet<>();
+        final Map<String, List<VolumeSurvey.Copy>> copiesByName = new HashMap<>();
 
-    /** These two hold the surveys of the current step's commands. */
-    private final Set<String> surveyedNodes = new HashSet<>();
-
-    private final Map<String, List<VolumeSurvey.Copy>> surveyedCopies = new HashMap<>();
+        void add(VolumeSurvey survey) {
+            nodeIds.addAll(survey.getNodeIdsList());
+            for (VolumeSurvey.Copy copy : survey.getCopiesList()) {
+                copiesByName
+                        .computeIfAbsent(copy.getName(), _ -> new ArrayList<>())
+                        .add(copy);
+            }
+        }
+    }
 
     public VolumePinner(ClusterState state, IdSource ids) {
         this.ids = ids;
-        state.services().values().forEach(this::index);
+        state.services().values().forEach(index::add);
+        turn.checkAll = true;
     }
 
     @Override
     public void surveyed(VolumeSurvey survey) {
-        surveyedNodes.addAll(survey.getNodeIdsList());
-        for (VolumeSurvey.Copy copy : survey.getCopiesList()) {
-            surveyedCopies
-                    .computeIfAbsent(copy.getName(), _ -> new ArrayList<>())
-                    .add(copy);
-        }
+        turn.surveys.add(survey);
     }
 
     @Override
@@ -87,11 +98,12 @@ public final class VolumePinner implements Loop {
             observeService((Service) event.before(), (Service) event.after());
         } else if (event.after() instanceof Task task) {
             if (event.before() == null && mayNeedRecord(state, task)) {
-                servicesToCheck.add(task.getServiceId());
+                turn.servicesToCheck.add(task.getServiceId());
             }
         } else if (event.before() instanceof Cluster before && event.after() instanceof Cluster after) {
-            checkAll |= before.getVolumes().getPolicy() != after.getVolumes().getPolicy()
-                    || before.getFeatureLevel() != after.getFeatureLevel();
+            turn.checkAll |=
+                    before.getVolumes().getPolicy() != after.getVolumes().getPolicy()
+                            || before.getFeatureLevel() != after.getFeatureLevel();
         }
     }
 
@@ -100,39 +112,13 @@ public final class VolumePinner implements Loop {
             return;
         }
         if (before != null) {
-            servicesWithSlotNames.remove(before.getId());
-            for (String name : fixedNames(before)) {
-                Set<String> services = servicesByName.getOrDefault(name, new TreeSet<>());
-                services.remove(before.getId());
-                // The others may have been left with a single writer.
-                servicesToCheck.addAll(services);
-                changedServices.addAll(services);
-                if (services.isEmpty()) {
-                    servicesByName.remove(name);
-                }
-            }
+            // Its volumes may have been left with a single writer.
+            index.remove(before).forEach(turn::serviceChanged);
         }
         if (after != null && NamedMount.mayHaveAny(after)) {
-            index(after);
-            servicesToCheck.add(after.getId());
-            changedServices.add(after.getId());
+            index.add(after);
+            turn.serviceChanged(after.getId());
         }
-    }
-
-    private void index(Service service) {
-        if (NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
-            servicesWithSlotNames.add(service.getId());
-        }
-        for (String name : fixedNames(service)) {
-            servicesByName.computeIfAbsent(name, _ -> new TreeSet<>()).add(service.getId());
-        }
-    }
-
-    private static List<String> fixedNames(Service service) {
-        return NamedMount.of(service, 1).stream()
-                .filter(mount -> !mount.perSlot())
-                .map(NamedMount::name)
-                .toList();
     }
 
     /** Volumes with a fixed name get their record when the service changes. */
@@ -152,32 +138,25 @@ public final class VolumePinner implements Loop {
 
     @Override
     public void act(Transaction transaction, Instant now) {
-        if (checkAll) {
-            checkAll = false;
-            transaction.state().services().values().forEach(service -> servicesToCheck.add(service.getId()));
+        if (turn.checkAll) {
+            transaction.state().services().values().forEach(service -> turn.servicesToCheck.add(service.getId()));
         }
-        if (!servicesToCheck.isEmpty() && FeatureLevel.inUse(transaction.state()) >= FeatureLevel.VOLUMES) {
-            for (String id : servicesToCheck) {
+        if (!turn.servicesToCheck.isEmpty() && FeatureLevel.inUse(transaction.state()) >= FeatureLevel.VOLUMES) {
+            for (String id : turn.servicesToCheck) {
                 Service service = transaction.state().services().get(id);
                 if (service != null) {
                     check(transaction, now, service);
                 }
             }
         }
-        servicesToCheck.clear();
-        changedServices.clear();
-        slotUses = null;
-        tasksByService.clear();
-        awaitedByService.clear();
-        surveyedNodes.clear();
-        surveyedCopies.clear();
+        turn = new Turn(index);
     }
 
     private void check(Transaction transaction, Instant now, Service service) {
         for (NamedMount mount : VolumeRecords.mounts(transaction.state(), service)) {
             VolumeRecord volume = transaction.state().volumes().get(mount.name());
             if (volume != null) {
-                if (changedServices.contains(service.getId())) {
+                if (turn.changedServices.contains(service.getId())) {
                     update(transaction, service, mount, volume);
                 }
             } else if (mount.isAnonymous()) {
@@ -185,10 +164,10 @@ public final class VolumePinner implements Loop {
                         transaction,
                         newRecord(service, mount),
                         mount,
-                        tasks(transaction.state(), Set.of(service.getId()), mount),
-                        awaitsNode(transaction.state(), service, mount));
+                        turn.uses.tasks(transaction.state(), Set.of(service.getId()), mount),
+                        turn.uses.awaitsNode(transaction.state(), service, mount));
             } else if (NamedMount.asksForRecord(mount.mount()) || isPinnedByPolicy(transaction, service, mount)) {
-                List<Task> tasks = tasks(transaction.state(), users(service, mount), mount);
+                List<Task> tasks = turn.uses.tasks(transaction.state(), index.users(service, mount), mount);
                 VolumeRecord.Builder created = newRecord(service, mount);
                 // Existing local data is pinned instead, so that the label does not hide it behind an empty volume.
                 if (mount.isShared()
@@ -199,33 +178,10 @@ public final class VolumePinner implements Loop {
                             created.setKind(VolumeRecord.Kind.SHARED).build());
                 } else {
                     new VolumeAdoption(mount.name(), tasks)
-                            .adopt(transaction, now, created, surveyedNodes, copies(mount));
+                            .adopt(transaction, now, created, turn.surveys.nodeIds, copies(mount));
                 }
             }
         }
-    }
-
-    /** Returns the assigned tasks of some services that mount a volume. */
-    private List<Task> tasks(ClusterState state, Set<String> serviceIds, NamedMount mount) {
-        List<Task> tasks = new ArrayList<>();
-        for (String id : serviceIds) {
-            tasks.addAll(tasksByService
-                    .computeIfAbsent(id, _ -> tasksByVolume(state, id))
-                    .getOrDefault(mount.name(), List.of()));
-        }
-        return tasks;
-    }
-
-    private boolean awaitsNode(ClusterState state, Service service, NamedMount mount) {
-        return awaitedByService
-                .computeIfAbsent(
-                        service.getId(),
-                        id -> state.tasksOfService(id).stream()
-                                .filter(task -> TaskStates.isDesired(task) && !VolumeAdoption.isAssigned(task))
-                                .flatMap(task -> NamedMount.of(task).stream())
-                                .map(NamedMount::name)
-                                .collect(Collectors.toSet()))
-                .contains(mount.name());
     }
 
     private VolumeRecord.Builder newRecord(Service service, NamedMount mount) {
@@ -242,14 +198,15 @@ public final class VolumePinner implements Loop {
         if (mount.isEphemeral()) {
             if (!volume.hasHold()
                     && !SharedVolumeRules.isShared(volume)
-                    && !anyUser(state, service, mount, use -> !use.mount().isEphemeral())) {
+                    && !turn.uses.anyUser(
+                            state, service, mount, use -> !use.mount().isEphemeral())) {
                 transaction.remove(Kind.VOLUME, volume.getName());
                 UnpinnedBackups.add(transaction, volume);
             }
             return;
         }
         // Services that share a volume may label it differently; the record changes only if none has its labels.
-        if (!anyUser(state, service, mount, use -> labels(use.mount()).equals(volume.getLabelsMap()))) {
+        if (!turn.uses.anyUser(state, service, mount, use -> labels(use.mount()).equals(volume.getLabelsMap()))) {
             transaction.put(
                     Kind.VOLUME,
                     volume.toBuilder().clearLabels().putAllLabels(labels(mount)).build());
@@ -290,7 +247,7 @@ public final class VolumePinner implements Loop {
         if (!byPolicy && !mount.isKeptBy(spec)) {
             return false;
         }
-        boolean oneWriter = !anyUser(
+        boolean oneWriter = !turn.uses.anyUser(
                 state,
                 service,
                 mount,
@@ -300,8 +257,8 @@ public final class VolumePinner implements Loop {
         }
         // The label must restart nothing, so it leaves a volume alone that is in use on several nodes.
         return (mount.isCommonIn(spec) || (oneWriter && mount.isKeptBy(spec)))
-                && !anyUser(state, service, mount, use -> TaskStates.isGlobal(use.service()))
-                && tasks(state, users(service, mount), mount).stream()
+                && !turn.uses.anyUser(state, service, mount, use -> TaskStates.isGlobal(use.service()))
+                && turn.uses.tasks(state, index.users(service, mount), mount).stream()
                                 .filter(task -> !TaskStates.isTerminal(task))
                                 .map(Task::getNodeId)
                                 .distinct()
@@ -310,68 +267,7 @@ public final class VolumePinner implements Loop {
     }
 
     private List<VolumeSurvey.Copy> copies(NamedMount mount) {
-        return surveyedCopies.getOrDefault(mount.name(), List.of());
-    }
-
-    private record Use(Service service, NamedMount mount) {}
-
-    private boolean anyUser(ClusterState state, Service service, NamedMount mount, Predicate<Use> wanted) {
-        return wanted.test(new Use(service, mount))
-                || uses(state, mount.name()).stream().anyMatch(wanted);
-    }
-
-    /** Returns the mounts of a volume in all services. */
-    private List<Use> uses(ClusterState state, String name) {
-        List<Use> uses = new ArrayList<>(slotUses(state).getOrDefault(name, List.of()));
-        for (String id : servicesByName.getOrDefault(name, Set.of())) {
-            Service user = state.services().get(id);
-            if (user != null) {
-                NamedMount.of(user, TaskStates.isGlobal(user) ? 0 : 1).stream()
-                        .filter(mount -> mount.name().equals(name))
-                        .forEach(mount -> uses.add(new Use(user, mount)));
-            }
-        }
-        return uses;
-    }
-
-    private Map<String, List<Use>> slotUses(ClusterState state) {
-        Map<String, List<Use>> known = slotUses;
-        if (known == null) {
-            known = new HashMap<>();
-            for (String id : servicesWithSlotNames) {
-                Service user = state.services().get(id);
-                if (user != null) {
-                    for (NamedMount mount : VolumeRecords.mounts(state, user)) {
-                        known.computeIfAbsent(mount.name(), _ -> new ArrayList<>())
-                                .add(new Use(user, mount));
-                    }
-                }
-            }
-            slotUses = known;
-        }
-        return known;
-    }
-
-    /** Includes every service with slot numbers in its names: a slot that was scaled away may still have a task. */
-    private Set<String> users(Service service, NamedMount mount) {
-        Set<String> users = new TreeSet<>(servicesByName.getOrDefault(mount.name(), Set.of()));
-        users.add(service.getId());
-        users.addAll(servicesWithSlotNames);
-        return users;
-    }
-
-    private static Map<String, List<Task>> tasksByVolume(ClusterState state, String serviceId) {
-        Map<String, List<Task>> tasks = new HashMap<>();
-        for (Task task : state.tasksOfService(serviceId)) {
-            if (VolumeAdoption.isAssigned(task)) {
-                NamedMount.of(task).stream()
-                        .map(NamedMount::name)
-                        .distinct()
-                        .forEach(name -> tasks.computeIfAbsent(name, _ -> new ArrayList<>())
-                                .add(task));
-            }
-        }
-        return tasks;
+        return turn.surveys.copiesByName.getOrDefault(mount.name(), List.of());
     }
 
     @Override

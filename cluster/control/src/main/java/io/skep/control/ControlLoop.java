@@ -1,44 +1,11 @@
 package io.skep.control;
 
-import io.skep.control.alias.AliasUpdater;
-import io.skep.control.allocator.Allocator;
-import io.skep.control.balance.Rebalancer;
-import io.skep.control.bind.BindLocator;
-import io.skep.control.cluster.DownWorkerReaper;
-import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
-import io.skep.control.cluster.RegistryExpiry;
-import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskLimit;
-import io.skep.control.orchestrator.GlobalOrchestrator;
-import io.skep.control.orchestrator.JobOrchestrator;
-import io.skep.control.orchestrator.RemovedServiceCleaner;
-import io.skep.control.orchestrator.ReplicatedOrchestrator;
-import io.skep.control.orchestrator.RestartSupervisor;
-import io.skep.control.orchestrator.ScheduleSupervisor;
-import io.skep.control.orchestrator.Slots;
-import io.skep.control.orchestrator.StartFirstDrainer;
-import io.skep.control.orchestrator.StartOrder;
-import io.skep.control.orchestrator.TaskReaper;
-import io.skep.control.orchestrator.TaskReplacer;
-import io.skep.control.orchestrator.Updater;
-import io.skep.control.rotation.OldVersionReaper;
-import io.skep.control.rotation.RotationSupervisor;
-import io.skep.control.scheduler.CompanionSupervisor;
-import io.skep.control.scheduler.ConstraintEnforcer;
-import io.skep.control.scheduler.NodeFit;
-import io.skep.control.scheduler.Scheduler;
-import io.skep.control.volume.BackupMountPinner;
-import io.skep.control.volume.StaleCopyReaper;
-import io.skep.control.volume.VolumeDrainer;
-import io.skep.control.volume.VolumeEnforcer;
-import io.skep.control.volume.VolumeJobSupervisor;
-import io.skep.control.volume.VolumeMover;
-import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Event;
@@ -62,11 +29,11 @@ import org.slf4j.LoggerFactory;
  * step executes the pending commands and then runs every control loop on the changes, all in one transaction. Live
  * sessions, which are not in the state, are tracked here; the constructor rebuilds everything else from the state.
  *
- * <p>Within a step the loops run in turn until none makes a change, so a new service has allocated and scheduled tasks
- * by the end of the step. Each loop observes all earlier changes before its turn. A loop makes at most
- * {@value #CHANGES_PER_LOOP_MAX} changes per step and continues in the next step, which follows immediately, so other
- * commands are served in between. If a step throws, this object and its transaction are unusable: create a new one from
- * the last committed state. Not thread-safe.
+ * <p>Within a step the loops run in the order of {@link LoopPhases} until none makes a change, so a new service has
+ * allocated and scheduled tasks by the end of the step. Each loop observes all earlier changes before its turn. A loop
+ * makes at most {@value #CHANGES_PER_LOOP_MAX} changes per step and continues in the next step, which follows
+ * immediately, so other commands are served in between. If a step throws, this object and its transaction are unusable:
+ * create a new one from the last committed state. Not thread-safe.
  */
 public final class ControlLoop {
     /**
@@ -129,17 +96,8 @@ public final class ControlLoop {
      */
     public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members, long slotsMax) {
         NodeLiveness liveness = new NodeLiveness(state, now);
-        List<Loop> taskLoops = taskLoops(state, now, ids, liveness, slotsMax);
-        this.handler = withSurveys(new CommandHandler(ids, liveness, members), taskLoops);
-        List<Loop> all = new ArrayList<>();
-        all.add(liveness);
-        all.add(new DownWorkerReaper(state));
-        all.addAll(taskLoops);
-        all.add(new NetworkKeyRotator(now, ids));
-        all.add(new RootCaRotator(ids));
-        // After the task loops, so that it sees the images of the tasks that this step creates.
-        all.add(new RegistryExpiry(now));
-        this.loops = List.copyOf(all);
+        this.loops = new LoopPhases(state, now, ids, liveness, slotsMax).allLoops();
+        this.handler = withSurveys(new CommandHandler(ids, liveness, members), loops);
     }
 
     /** Returns a handler that passes the volume survey of each accepted command on to the loops. */
@@ -151,53 +109,6 @@ public final class ControlLoop {
             }
             return result;
         };
-    }
-
-    /** Returns the loops that make, place, update and remove tasks, in the order of their turns. */
-    static List<Loop> taskLoops(ClusterState state, Instant now, IdSource ids, NodeLiveness liveness, long slotsMax) {
-        Slots slots = new Slots(state, ids);
-        RestartSupervisor restarts = new RestartSupervisor(state, slots);
-        Updater updater = new Updater(state, slots, restarts);
-        return List.of(
-                slots,
-                new RemovedServiceCleaner(state),
-                // Before the loops that would apply a restart policy to a task that found a bind source missing.
-                new BindLocator(state, new TaskReplacer(slots)),
-                // Before the orchestrators, which stop the tasks of a drained node unless their volumes are moving.
-                new VolumeDrainer(state, ids, NodeFit::rejection),
-                new StartFirstDrainer(state, slots, restarts),
-                new VolumeMover(state, NodeFit::rejection),
-                new StaleCopyReaper(state),
-                new VolumeJobSupervisor(state),
-                // Before the orchestrators, which would apply a companion's restart policy, and after the drainers.
-                new CompanionSupervisor(state, new TaskReplacer(slots)),
-                updater.failureMonitor(),
-                // Also before the orchestrators, which would restart a failed task with the failed version.
-                new RotationSupervisor(state),
-                new ReplicatedOrchestrator(state, slots, restarts, updater, slotsMax),
-                new GlobalOrchestrator(state, slots, restarts, updater),
-                new JobOrchestrator(state, slots, restarts, slotsMax),
-                // Right after the job orchestrator, so that a run is not over while a task is about to be restarted.
-                new ScheduleSupervisor(state, liveness),
-                // Before the updater, which must not stop a task in favour of one that is about to be evicted.
-                new ConstraintEnforcer(state),
-                // After the orchestrators and the enforcer, for the same reason.
-                new Rebalancer(state, slots),
-                updater,
-                restarts,
-                // Before the pinner, which finds the volumes of an image by the label on the tasks.
-                new BackupMountPinner(state, ids),
-                // After all loops that create tasks, so that the scheduler finds a record for every volume to pin.
-                new VolumePinner(state, ids),
-                new VolumeEnforcer(state, new TaskReplacer(slots)),
-                // Before the scheduler, so that a task has its aliases when it reaches a Docker Engine.
-                new AliasUpdater(state),
-                new Allocator(state),
-                // Right before the scheduler, which must act on what holds now.
-                new StartOrder(state, liveness),
-                new Scheduler(state, now),
-                new OldVersionReaper(state),
-                new TaskReaper(state, slots, restarts));
     }
 
     ControlLoop(Handler handler, List<Loop> loops) {

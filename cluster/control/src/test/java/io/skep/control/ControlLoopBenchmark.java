@@ -46,8 +46,8 @@ final class ControlLoopBenchmark {
                 (transaction, at, command) -> {
                     throw new IllegalArgumentException("no commands here");
                 },
-                ControlLoop.taskLoops(
-                        state, now, ControlFixtures.ids(1), new NodeLiveness(state, now), Long.MAX_VALUE));
+                new LoopPhases(state, now, ControlFixtures.ids(1), new NodeLiveness(state, now), Long.MAX_VALUE)
+                        .taskLoops());
     }
 
     private void run(int services, int replicas) {

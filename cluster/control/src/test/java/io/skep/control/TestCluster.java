@@ -59,7 +59,7 @@ public final class TestCluster {
 
     private ControlLoop newLeader() {
         NodeLiveness liveness = new NodeLiveness(world.state(), world.now());
-        List<Loop> loops = ControlLoop.taskLoops(world.state(), world.now(), ids, liveness, Long.MAX_VALUE);
+        List<Loop> loops = new LoopPhases(world.state(), world.now(), ids, liveness, Long.MAX_VALUE).taskLoops();
         return new ControlLoop(ControlLoop.withSurveys(new CommandHandler(ids, liveness, List::of), loops), loops);
     }
 

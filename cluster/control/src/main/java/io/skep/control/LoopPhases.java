@@ -1,0 +1,164 @@
+package io.skep.control;
+
+import io.skep.control.alias.AliasUpdater;
+import io.skep.control.allocator.Allocator;
+import io.skep.control.balance.Rebalancer;
+import io.skep.control.bind.BindLocator;
+import io.skep.control.cluster.DownWorkerReaper;
+import io.skep.control.cluster.NetworkKeyRotator;
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.cluster.RegistryExpiry;
+import io.skep.control.cluster.RootCaRotator;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
+import io.skep.control.orchestrator.GlobalOrchestrator;
+import io.skep.control.orchestrator.JobOrchestrator;
+import io.skep.control.orchestrator.RemovedServiceCleaner;
+import io.skep.control.orchestrator.ReplicatedOrchestrator;
+import io.skep.control.orchestrator.RestartSupervisor;
+import io.skep.control.orchestrator.ScheduleSupervisor;
+import io.skep.control.orchestrator.Slots;
+import io.skep.control.orchestrator.StartFirstDrainer;
+import io.skep.control.orchestrator.StartOrder;
+import io.skep.control.orchestrator.TaskReaper;
+import io.skep.control.orchestrator.TaskReplacer;
+import io.skep.control.orchestrator.Updater;
+import io.skep.control.rotation.OldVersionReaper;
+import io.skep.control.rotation.RotationSupervisor;
+import io.skep.control.scheduler.CompanionSupervisor;
+import io.skep.control.scheduler.ConstraintEnforcer;
+import io.skep.control.scheduler.NodeFit;
+import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.BackupMountPinner;
+import io.skep.control.volume.StaleCopyReaper;
+import io.skep.control.volume.VolumeDrainer;
+import io.skep.control.volume.VolumeEnforcer;
+import io.skep.control.volume.VolumeJobSupervisor;
+import io.skep.control.volume.VolumeMover;
+import io.skep.control.volume.VolumePinner;
+import io.skep.store.ClusterState;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Creates a leader's control loops, grouped into phases, in the order in which they run. Each instance creates one
+ * list, because its loops share state.
+ */
+final class LoopPhases {
+    private final ClusterState state;
+    private final Instant now;
+    private final IdSource ids;
+    private final NodeLiveness liveness;
+    private final long slotsMax;
+    private final Slots slots;
+    private final RestartSupervisor restarts;
+    private final Updater updater;
+
+    LoopPhases(ClusterState state, Instant now, IdSource ids, NodeLiveness liveness, long slotsMax) {
+        this.state = state;
+        this.now = now;
+        this.ids = ids;
+        this.liveness = liveness;
+        this.slotsMax = slotsMax;
+        this.slots = new Slots(state, ids);
+        this.restarts = new RestartSupervisor(state, slots);
+        this.updater = new Updater(state, slots, restarts);
+    }
+
+    List<Loop> allLoops() {
+        return Stream.of(nodes(), taskLoops(), maintenance())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Returns the loops that create, place, update and remove tasks. */
+    List<Loop> taskLoops() {
+        return Stream.of(
+                        bookkeeping(),
+                        relocation(),
+                        failures(),
+                        orchestration(),
+                        replacement(),
+                        preparation(),
+                        scheduling(),
+                        cleanup())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private List<Loop> nodes() {
+        return List.of(liveness, new DownWorkerReaper(state));
+    }
+
+    /** Precedes the loops that would apply a restart policy to a task that found a bind source missing. */
+    private List<Loop> bookkeeping() {
+        return List.of(slots, new RemovedServiceCleaner(state), new BindLocator(state, new TaskReplacer(slots)));
+    }
+
+    /** Precedes orchestration, which stops the tasks of a drained node unless they or their volumes are moving. */
+    private List<Loop> relocation() {
+        return List.of(
+                new VolumeDrainer(state, ids, NodeFit::rejection),
+                new StartFirstDrainer(state, slots, restarts),
+                new VolumeMover(state, NodeFit::rejection),
+                new StaleCopyReaper(state),
+                new VolumeJobSupervisor(state));
+    }
+
+    /**
+     * Follows the drainers and precedes orchestration, which would apply a companion's restart policy, or restart a
+     * failed task with the version that is about to be rolled back.
+     */
+    private List<Loop> failures() {
+        return List.of(
+                new CompanionSupervisor(state, new TaskReplacer(slots)),
+                updater.failureMonitor(),
+                new RotationSupervisor(state));
+    }
+
+    /** Schedules directly follow jobs, so that a run does not count as finished while a task is about to restart. */
+    private List<Loop> orchestration() {
+        return List.of(
+                new ReplicatedOrchestrator(state, slots, restarts, updater, slotsMax),
+                new GlobalOrchestrator(state, slots, restarts, updater),
+                new JobOrchestrator(state, slots, restarts, slotsMax),
+                new ScheduleSupervisor(state, liveness));
+    }
+
+    /**
+     * Follows orchestration and starts with evictions, so that no rebalance or update stops a task in favour of one
+     * that is about to be evicted.
+     */
+    private List<Loop> replacement() {
+        return List.of(new ConstraintEnforcer(state), new Rebalancer(state, slots), updater, restarts);
+    }
+
+    /**
+     * Follows the phases that create tasks and precedes scheduling, so that every volume to pin has a record, and a
+     * task has its aliases when it reaches a Docker Engine. {@link VolumePinner} finds the volumes of an image by the
+     * label that {@link BackupMountPinner} puts on the tasks.
+     */
+    private List<Loop> preparation() {
+        return List.of(
+                new BackupMountPinner(state, ids),
+                new VolumePinner(state, ids),
+                new VolumeEnforcer(state, new TaskReplacer(slots)),
+                new AliasUpdater(state),
+                new Allocator(state));
+    }
+
+    /** No loop may run between these two: the scheduler must act on the current state of the dependencies. */
+    private List<Loop> scheduling() {
+        return List.of(new StartOrder(state, liveness), new Scheduler(state, now));
+    }
+
+    private List<Loop> cleanup() {
+        return List.of(new OldVersionReaper(state), new TaskReaper(state, slots, restarts));
+    }
+
+    /** Runs last, so that {@link RegistryExpiry} sees the images of the tasks that this step creates. */
+    private List<Loop> maintenance() {
+        return List.of(new NetworkKeyRotator(now, ids), new RootCaRotator(ids), new RegistryExpiry(now));
+    }
+}

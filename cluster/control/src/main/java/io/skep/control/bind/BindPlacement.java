@@ -35,16 +35,18 @@ public final class BindPlacement {
 
     private final ClusterState state;
     private final Task task;
+    private final VolumePlacement volumes;
     private final boolean preassigned;
     private final List<String> paths;
     private final List<String> near;
     private final List<String> creatable;
     private final Map<String, List<Node>> holders = new HashMap<>();
 
-    public BindPlacement(ClusterState state, Task task) {
+    public BindPlacement(ClusterState state, Task task, VolumePlacement volumes) {
         Map<String, String> labels = BindSources.applyTo(state, task) ? BindSources.labels(state, task) : Map.of();
         this.state = state;
         this.task = task;
+        this.volumes = volumes;
         this.preassigned = task.getSlot() == 0 && !task.getNodeId().isEmpty();
         this.paths = BindSources.of(state, task);
         this.near = BindSources.listed(labels, MountLabels.NEAR_BINDS);
@@ -178,7 +180,7 @@ public final class BindPlacement {
 
     /** The owner of a backed-up bind has its data, also after a restore on another node. */
     private boolean isPinned(String path) {
-        return VolumePlacement.of(state, task).volumes().stream()
+        return volumes.volumes().stream()
                 .anyMatch(volume -> volume.getHostPath().equals(path));
     }
 

@@ -1,9 +1,11 @@
 package io.skep.control.scheduler;
 
 import io.skep.control.bind.BindPlacement;
+import io.skep.control.bind.BindSources;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
@@ -53,7 +55,9 @@ public final class NodeFit {
             return filter.explain(1);
         }
         Node node = load.node();
-        String byBinds = node == null ? null : new BindPlacement(state, task).rejection(node);
+        String byBinds = node == null || !BindSources.applyTo(state, task)
+                ? null
+                : new BindPlacement(state, task, VolumePlacement.of(state, task)).rejection(node);
         if (byBinds != null) {
             return byBinds;
         }

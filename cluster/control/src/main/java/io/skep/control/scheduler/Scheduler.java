@@ -144,6 +144,30 @@ public final class Scheduler implements Loop {
         }
     }
 
+    /** The volume, network namespace and bind mount rules of one task, valid until the state changes. */
+    private record PlacementRules(Task task, VolumePlacement volumes, NetworkPlacement network, BindPlacement binds) {
+        static PlacementRules of(ClusterState state, NetworkGroups groups, VolumePlacement volumes) {
+            Task task = volumes.task();
+            return new PlacementRules(
+                    task,
+                    volumes,
+                    new NetworkPlacement(state, groups, task, volumes),
+                    new BindPlacement(state, task, volumes));
+        }
+
+        @Nullable
+        VolumeObstacle exclusion(String nodeId) {
+            VolumeObstacle exclusion = network.exclusion(nodeId);
+            return exclusion != null ? exclusion : volumes.exclusion(nodeId);
+        }
+
+        /** Claims the task's bind sources and volumes on a node, and returns the task to assign. */
+        Task claim(Transaction transaction, String nodeId) {
+            binds.claim(transaction, nodeId);
+            return network.join(volumes.claim(transaction, task, nodeId), nodeId);
+        }
+    }
+
     private record Failure(Task task, Instant at) {}
 
     private final NodeLoads loads = new NodeLoads();
@@ -486,10 +510,9 @@ public final class Scheduler implements Loop {
             explain(transaction, now, task, "");
             return;
         }
-        VolumePlacement volumes = VolumePlacement.of(transaction.state(), task);
-        NetworkPlacement network =
-                new NetworkPlacement(transaction.state(), new NetworkGroups(transaction.state()), task, volumes);
-        VolumeObstacle obstacle = obstacle(task, volumes, network);
+        ClusterState state = transaction.state();
+        PlacementRules rules = PlacementRules.of(state, new NetworkGroups(state), VolumePlacement.of(state, task));
+        VolumeObstacle obstacle = obstacle(rules);
         if (obstacle != null) {
             explain(transaction, now, task, obstacle.message());
             return;
@@ -499,53 +522,46 @@ public final class Scheduler implements Loop {
             explain(transaction, now, task, reason.explain(1));
             return;
         }
-        VolumeObstacle byBinds =
-                select(transaction.state(), task, volumes, network).obstacle();
+        VolumeObstacle byBinds = select(state, rules).obstacle();
         if (byBinds != null) {
             explain(transaction, now, task, byBinds.message());
             return;
         }
-        assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, CONFIRMED, now));
+        assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, CONFIRMED, now));
     }
 
-    private @Nullable VolumeObstacle obstacle(Task task, VolumePlacement volumes, NetworkPlacement network) {
-        VolumeObstacle obstacle = volumes.obstacle();
-        return obstacle != null ? obstacle : networkObstacle(task, network);
+    private @Nullable VolumeObstacle obstacle(PlacementRules rules) {
+        VolumeObstacle obstacle = rules.volumes().obstacle();
+        return obstacle != null ? obstacle : networkObstacle(rules.task(), rules.network());
     }
 
     /** Returns why a task stays pending because of its bind mounts, or null. */
     public @Nullable VolumeObstacle bindObstacle(ClusterState state, NetworkGroups groups, Task task) {
-        VolumePlacement volumes = VolumePlacement.of(state, task);
-        NetworkPlacement network = new NetworkPlacement(state, groups, task, volumes);
-        return obstacle(task, volumes, network) == null
-                ? select(state, task, volumes, network).obstacle()
-                : null;
+        PlacementRules rules = PlacementRules.of(state, groups, VolumePlacement.of(state, task));
+        return obstacle(rules) == null ? select(state, rules).obstacle() : null;
     }
 
     /** Applies a task's bind mounts to the nodes that everything else allows. */
-    private BindPlacement.Selection select(
-            ClusterState state, Task task, VolumePlacement volumes, NetworkPlacement network) {
+    private BindPlacement.Selection select(ClusterState state, PlacementRules rules) {
+        Task task = rules.task();
         if (!BindSources.applyTo(state, task)) {
             return BindPlacement.Selection.ANY;
         }
-        List<String> candidates = Stream.of(task.getNodeId(), network.nodeId(), volumes.ownerId())
+        List<String> candidates = Stream.of(
+                        task.getNodeId(),
+                        rules.network().nodeId(),
+                        rules.volumes().ownerId())
                 .filter(nodeId -> !nodeId.isEmpty())
                 .limit(1)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (candidates.isEmpty()) {
             forEachNode(task, (load, filters, count) -> {
-                if (filters.rejection(load, count) == null && exclusion(volumes, network, load.nodeId()) == null) {
+                if (filters.rejection(load, count) == null && rules.exclusion(load.nodeId()) == null) {
                     candidates.add(load.nodeId());
                 }
             });
         }
-        return new BindPlacement(state, task).select(candidates);
-    }
-
-    private static @Nullable VolumeObstacle exclusion(
-            VolumePlacement volumes, NetworkPlacement network, String nodeId) {
-        VolumeObstacle exclusion = network.exclusion(nodeId);
-        return exclusion != null ? exclusion : volumes.exclusion(nodeId);
+        return rules.binds().select(candidates);
     }
 
     /** Returns why a task stays pending because it shares a network namespace, or null. */
@@ -657,62 +673,62 @@ public final class Scheduler implements Loop {
     private boolean placeOneByOne(Transaction transaction, Instant now, PendingGroup waitingTasks, SlotCounts counts) {
         waitingTasks.explained = null;
         // Tasks that have no choice of node go first, so that the others spread around them.
-        List<Task> ordered = new ArrayList<>();
-        List<Task> free = new ArrayList<>();
+        List<VolumePlacement> ordered = new ArrayList<>();
+        List<VolumePlacement> free = new ArrayList<>();
         for (Task task : waitingTasks.tasks.values()) {
-            (VolumePlacement.of(transaction.state(), task).ownerId().isEmpty() ? free : ordered).add(task);
+            VolumePlacement initial = VolumePlacement.of(transaction.state(), task);
+            (initial.ownerId().isEmpty() ? free : ordered).add(initial);
         }
         ordered.addAll(free);
         NetworkGroups groups = new NetworkGroups(transaction.state());
-        for (Task task : ordered) {
+        for (VolumePlacement initial : ordered) {
             if (transaction.isFull()) {
                 return false;
             }
-            VolumePlacement volumes = VolumePlacement.of(transaction.state(), task);
-            NetworkPlacement network = new NetworkPlacement(transaction.state(), groups, task, volumes);
-            VolumeObstacle obstacle = obstacle(task, volumes, network);
+            // An earlier task may have claimed one of its volumes.
+            PlacementRules rules =
+                    PlacementRules.of(transaction.state(), groups, initial.withState(transaction.state()));
+            VolumeObstacle obstacle = obstacle(rules);
             BindPlacement.Selection binds = obstacle != null
                     ? new BindPlacement.Selection(_ -> false, obstacle)
-                    : select(transaction.state(), task, volumes, network);
+                    : select(transaction.state(), rules);
             obstacle = binds.obstacle();
             String why;
             if (obstacle != null) {
                 why = obstacle.message();
-            } else if (!network.nodeId().isEmpty()) {
-                why = placeWithProvider(transaction, now, task, volumes, network);
+            } else if (!rules.network().nodeId().isEmpty()) {
+                why = placeWithProvider(transaction, now, rules);
             } else {
-                why = volumes.ownerId().isEmpty()
-                        ? placeOnAnyNode(transaction, now, task, volumes, network, binds.allows(), counts)
-                        : placeOnOwner(transaction, now, task, volumes, network);
+                why = rules.volumes().ownerId().isEmpty()
+                        ? placeOnAnyNode(transaction, now, rules, binds.allows(), counts)
+                        : placeOnOwner(transaction, now, rules);
             }
             if (why != null) {
-                explain(transaction, now, task, why);
+                explain(transaction, now, rules.task(), why);
             }
         }
         return true;
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable String placeWithProvider(
-            Transaction transaction, Instant now, Task task, VolumePlacement volumes, NetworkPlacement network) {
-        VolumeObstacle exclusion = volumes.exclusion(network.nodeId());
-        NodeLoad load = loads.get(network.nodeId());
+    private @Nullable String placeWithProvider(Transaction transaction, Instant now, PlacementRules rules) {
+        VolumeObstacle exclusion = rules.volumes().exclusion(rules.network().nodeId());
+        NodeLoad load = loads.get(rules.network().nodeId());
         if (exclusion != null || load == null) {
             return exclusion == null ? "" : exclusion.message();
         }
-        assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, ASSIGNED, now));
+        assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, ASSIGNED, now));
         return null;
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable String placeOnOwner(
-            Transaction transaction, Instant now, Task task, VolumePlacement volumes, NetworkPlacement network) {
-        NodeLoad load = Objects.requireNonNull(loads.get(volumes.ownerId()));
-        NodeFilter reason = rejection(task, load, volumes.staysOnDrainedOwner());
+    private @Nullable String placeOnOwner(Transaction transaction, Instant now, PlacementRules rules) {
+        NodeLoad load = Objects.requireNonNull(loads.get(rules.volumes().ownerId()));
+        NodeFilter reason = rejection(rules.task(), load, rules.volumes().staysOnDrainedOwner());
         if (reason != null) {
-            return volumes.ownerRejected(reason.explain(1)).message();
+            return rules.volumes().ownerRejected(reason.explain(1)).message();
         }
-        assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, ASSIGNED, now));
+        assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, ASSIGNED, now));
         return null;
     }
 
@@ -720,23 +736,25 @@ public final class Scheduler implements Loop {
     private @Nullable String placeOnAnyNode(
             Transaction transaction,
             Instant now,
-            Task task,
-            VolumePlacement volumes,
-            NetworkPlacement network,
+            PlacementRules rules,
             Predicate<String> allowedByBinds,
             SlotCounts counts) {
-        NodeFilters filters = lastFilters.of(task);
+        NodeFilters filters = lastFilters.of(rules.task());
         NodeRejections known = rejections.get(filters);
         if (known != null && !known.acceptsAny(counts)) {
             return noSuitableNode(known);
         }
-        GroupPlacement placement = beginPlacement(filters, counts, task, now);
+        GroupPlacement placement = beginPlacement(filters, counts, rules.task(), now);
         String excluded = null;
         NodeLoad load = placement.takeBestNode();
         while (load != null) {
-            VolumeObstacle exclusion = exclusion(volumes, network, load.nodeId());
+            VolumeObstacle exclusion = rules.exclusion(load.nodeId());
             if (exclusion == null && allowedByBinds.test(load.nodeId())) {
-                assign(transaction, task, load, volumes, network, status(TaskState.ASSIGNED, ASSIGNED, now));
+                assign(
+                        transaction,
+                        rules.claim(transaction, load.nodeId()),
+                        load,
+                        status(TaskState.ASSIGNED, ASSIGNED, now));
                 break;
             }
             // The same one at every attempt, whatever the nodes' ranks, so that the status is not rewritten.
@@ -754,17 +772,6 @@ public final class Scheduler implements Loop {
     private static String noSuitableNode(NodeRejections rejected) {
         String reasons = rejected.explanation();
         return reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")";
-    }
-
-    private void assign(
-            Transaction transaction,
-            Task task,
-            NodeLoad load,
-            VolumePlacement volumes,
-            NetworkPlacement network,
-            TaskStatus status) {
-        new BindPlacement(transaction.state(), task).claim(transaction, load.nodeId());
-        assign(transaction, network.join(volumes.claim(transaction, task, load.nodeId()), load.nodeId()), load, status);
     }
 
     private void assign(Transaction transaction, Task task, NodeLoad load, TaskStatus status) {

@@ -29,10 +29,10 @@ public final class VolumePlacement {
     private final List<NamedMount> mounts;
     private final List<VolumeRecord> volumes = new ArrayList<>();
 
-    private VolumePlacement(ClusterState state, Task task) {
+    private VolumePlacement(ClusterState state, Task task, List<NamedMount> mounts) {
         this.state = state;
         this.task = task;
-        this.mounts = state.volumes().size() == 0 ? List.of() : NamedMount.of(task);
+        this.mounts = mounts;
         for (NamedMount mount : mounts) {
             VolumeRecord volume = state.volumes().get(mount.name());
             if (volume != null && !volumes.contains(volume) && isRecordOf(mount, volume)) {
@@ -52,7 +52,19 @@ public final class VolumePlacement {
     }
 
     public static VolumePlacement of(ClusterState state, Task task) {
-        return new VolumePlacement(state, task);
+        return new VolumePlacement(state, task, state.volumes().size() == 0 ? List.of() : NamedMount.of(task));
+    }
+
+    /**
+     * Returns the placement in a later state, where owners and writers may differ, without parsing the mounts again.
+     */
+    public VolumePlacement withState(ClusterState later) {
+        // The mounts were not parsed if there were no records.
+        return state.volumes().size() == 0 ? of(later, task) : new VolumePlacement(later, task, mounts);
+    }
+
+    public Task task() {
+        return task;
     }
 
     /** Returns whether a volume record may apply to a task or to another slot of its service. */

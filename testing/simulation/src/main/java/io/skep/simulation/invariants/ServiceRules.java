@@ -40,17 +40,53 @@ final class ServiceRules {
 
     /** The task outcomes of one slot. */
     private static final class SlotHistory {
-        /** When tasks ended by themselves. */
+        /** The times at which tasks completed, failed or were rejected. */
         final List<Instant> ends = new ArrayList<>();
 
         boolean completed;
         boolean tried;
-        /** Whether a task of a global service was stopped for its node, and has no replacement yet. */
-        boolean interrupted;
+    }
+
+    /** Why a slot is owed a task. */
+    private enum Cause {
+        /** The cluster stopped its task, for example because the node was lost. */
+        STOPPED,
+        /** Its task exited or was deleted, which counts only against restarts of the same version. */
+        ENDED,
+        /** Its global task was stopped without a replacement. Only this cause outlasts its commit. */
+        SUSPENDED,
+        /** Its task started to move. An earlier move may have finished in the same commit. */
+        MOVING,
+        /** A rebalance started to move its task and aborted the move in the same commit. */
+        MOVE_ABORTED
+    }
+
+    /** Records that the slot of {@code predecessor} is owed a task, to which the restart policy does not apply. */
+    private record OwedTask(Cause cause, Task predecessor) {
+        boolean isSettledBy(Service service, Task created) {
+            boolean sameVersion = predecessor.getSpecVersion().equals(created.getSpecVersion());
+            return predecessor.getServiceId().equals(service.getId())
+                    && isSameSlot(service, predecessor, created)
+                    && switch (cause) {
+                        case STOPPED, MOVING -> true;
+                        case ENDED -> !sameVersion;
+                        case SUSPENDED -> sameVersion;
+                        case MOVE_ABORTED -> created.getDesiredState() == TaskState.SHUTDOWN;
+                    };
+        }
+
+        boolean isMove() {
+            return cause == Cause.MOVING || cause == Cause.MOVE_ABORTED;
+        }
+
+        boolean outlastsCommit() {
+            return cause == Cause.SUSPENDED;
+        }
     }
 
     private final ViolationRecorder verdict;
     private final Map<String, Map<SlotVersion, SlotHistory>> byService = new HashMap<>();
+    private final List<OwedTask> owed = new ArrayList<>();
 
     ServiceRules(ViolationRecorder verdict) {
         this.verdict = verdict;
@@ -71,10 +107,12 @@ final class ServiceRules {
             Service after = commit.after().services().get(id);
             if (after == null || (before != null && !before.getSpecVersion().equals(after.getSpecVersion()))) {
                 byService.remove(id);
+                owed.removeIf(task -> task.predecessor().getServiceId().equals(id));
             }
         }
-        tasks.forEach(id -> noteEnd(commit, id));
-        tasks.forEach(id -> checkBeginning(commit, id));
+        tasks.forEach(id -> noteChange(commit, id));
+        tasks.forEach(id -> checkCreation(commit, id));
+        owed.removeIf(task -> !task.outlastsCommit());
         services.forEach(id -> checkUpdate(commit, id));
     }
 
@@ -91,7 +129,7 @@ final class ServiceRules {
                 .computeIfAbsent(part, key -> new SlotHistory());
     }
 
-    private void noteEnd(Commit commit, String id) {
+    private void noteChange(Commit commit, String id) {
         Task before = commit.before().tasks().get(id);
         Task after = commit.after().tasks().get(id);
         Task task = after == null ? before : after;
@@ -99,16 +137,48 @@ final class ServiceRules {
         if (task == null || service == null) {
             return;
         }
-        if (after == null) {
-            if (TaskPredicates.is(task, TaskState.RUNNING)) {
-                // It was removed with its node.
-                countForUpdate(commit, service, task);
+        if (before != null) {
+            noteOwed(commit, service, before, after);
+        }
+        if (after != null) {
+            noteOutcome(commit, service, before, after);
+        } else if (TaskPredicates.is(task, TaskState.RUNNING)) {
+            // It was removed with its node.
+            countForUpdate(commit, service, task);
+        }
+    }
+
+    private void noteOwed(Commit commit, Service service, Task before, @Nullable Task after) {
+        if (after != null && TaskPredicates.isWanted(after)) {
+            if (after.hasHandover() && !after.getHandover().equals(before.getHandover())) {
+                owed.add(new OwedTask(Cause.MOVING, after));
+            } else if (TaskPredicates.is(after, TaskState.RUNNING)
+                    && !HandoverRules.rebalance(commit.before()).equals(HandoverRules.rebalance(commit.after()))) {
+                owed.add(new OwedTask(Cause.MOVE_ABORTED, after));
             }
             return;
         }
+        if (!TaskPredicates.isWanted(before)) {
+            return;
+        }
+        if (after == null || hasEndedByItself(after)) {
+            owed.add(new OwedTask(Cause.ENDED, before));
+            return;
+        }
+        owed.add(new OwedTask(Cause.STOPPED, before));
+        if (service.getSpec().hasGlobal()
+                && TaskPredicates.isLive(before)
+                && after.getDesiredState() != TaskState.REMOVE
+                && TaskPredicates.inSlot(commit.after(), service, after).stream()
+                        .noneMatch(TaskPredicates::isWanted)) {
+            owed.add(new OwedTask(Cause.SUSPENDED, after));
+        }
+    }
+
+    private void noteOutcome(Commit commit, Service service, @Nullable Task before, Task after) {
         SlotHistory past = past(service, after);
         if (after.getDesiredState() == TaskState.REMOVE) {
-            // The service was made smaller, and may be made larger again.
+            // The service was scaled down, and may be scaled up again.
             past.ends.clear();
             past.completed = false;
             return;
@@ -120,12 +190,6 @@ final class ServiceRules {
                 countForUpdate(commit, service, before);
             }
         }
-        past.interrupted |= service.getSpec().hasGlobal()
-                && TaskPredicates.isLive(before)
-                && !TaskPredicates.isWanted(after)
-                && !hasEndedByItself(after)
-                && TaskPredicates.inSlot(commit.after(), service, after).stream()
-                        .noneMatch(TaskPredicates::isWanted);
         if (hasEndedByItself(after)
                 && before != null
                 && before.getStatus().getStateValue() <= TaskState.RUNNING_VALUE
@@ -137,7 +201,7 @@ final class ServiceRules {
         }
     }
 
-    /** A task of any version that asks for the same counts for the update; what follows it is a restart. */
+    /** An up-to-date task of any spec version counts as the update of its slot; its successor is a restart. */
     private void countForUpdate(Commit commit, Service service, Task task) {
         if (!TaskFreshness.isDirty(commit.before(), service, task)) {
             Task asWanted =
@@ -162,21 +226,21 @@ final class ServiceRules {
         };
     }
 
-    private void checkBeginning(Commit commit, String id) {
-        Task made = commit.after().tasks().get(id);
-        Service service = made == null ? null : commit.after().services().get(made.getServiceId());
-        if (made == null || service == null || commit.before().tasks().get(id) != null) {
+    private void checkCreation(Commit commit, String id) {
+        Task created = commit.after().tasks().get(id);
+        Service service = created == null ? null : commit.after().services().get(created.getServiceId());
+        if (created == null || service == null || commit.before().tasks().get(id) != null) {
             return;
         }
-        SlotHistory past = past(service, made);
-        if (past.interrupted || standsForAnother(commit, service, made)) {
-            past.interrupted = false;
-            // It continues a task that did not complete, such as the old one beside a start-first task that did.
-            past.completed &= TaskPredicates.isJob(service);
-            return;
-        }
-        if (beginsMove(commit, service, made) || isWithdrawnAtOnce(commit, service, made)) {
-            // The first replacement of a task that moves is no restart.
+        SlotHistory past = past(service, created);
+        List<OwedTask> settled =
+                owed.stream().filter(task -> task.isSettledBy(service, created)).toList();
+        if (!settled.isEmpty()) {
+            owed.removeIf(task -> task.outlastsCommit() && settled.contains(task));
+            if (!settled.stream().allMatch(OwedTask::isMove)) {
+                // It continues a task that did not complete, such as the old one beside a start-first task that did.
+                past.completed &= TaskPredicates.isJob(service);
+            }
             return;
         }
         if (isRolledBack(service)) {
@@ -184,8 +248,8 @@ final class ServiceRules {
             past.completed = false;
             return;
         }
-        RestartPolicy policy = made.getSpec().getRestart();
-        RestartCondition condition = made.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
+        RestartPolicy policy = created.getSpec().getRestart();
+        RestartCondition condition = created.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
         Duration window = TaskPredicates.duration(policy.getWindow());
         long ended = past.ends.stream()
                 .filter(end ->
@@ -197,55 +261,19 @@ final class ServiceRules {
         if (over) {
             throw verdict.violation(
                     RESTARTS,
-                    "slot " + made.getSlot() + " of "
+                    "slot " + created.getSlot() + " of "
                             + service.getSpec().getAnnotations().getName() + " was restarted by task " + id + " after "
                             + ended + " tasks ended" + (past.completed ? " and it completed" : "")
                             + "; restart condition " + condition + ", max attempts " + policy.getMaxAttempts());
         }
     }
 
-    /** Whether another task of the slot has just begun to move. An earlier move may have ended in the same step. */
-    private static boolean beginsMove(Commit commit, Service service, Task made) {
-        return TaskPredicates.inSlot(commit.after(), service, made).stream().anyMatch(task -> {
-            Task before = commit.before().tasks().get(task.getId());
-            return before != null
-                    && task.hasHandover()
-                    && TaskPredicates.isWanted(task)
-                    && !task.getHandover().equals(before.getHandover());
-        });
-    }
-
-    /** Whether a new task is that of a rebalance's move which began and was aborted in one step. */
-    private static boolean isWithdrawnAtOnce(Commit commit, Service service, Task made) {
-        return made.getDesiredState() == TaskState.SHUTDOWN
-                && !HandoverRules.rebalance(commit.before()).equals(HandoverRules.rebalance(commit.after()))
-                && TaskPredicates.inSlot(commit.after(), service, made).stream()
-                        .anyMatch(task -> TaskPredicates.isLive(task) && TaskPredicates.is(task, TaskState.RUNNING));
-    }
-
-    /** Whether tasks of a service are begun to get an earlier version back, whatever became of those before. */
+    /** Returns whether a rollback is unfinished. It creates tasks regardless of how their predecessors exited. */
     private static boolean isRolledBack(Service service) {
         return switch (service.getUpdateStatus().getState()) {
             case ROLLBACK_STARTED, ROLLBACK_PAUSED -> true;
             default -> false;
         };
-    }
-
-    /**
-     * Returns whether a task takes the place of one that had to go now, and whose end does not count for it: one of
-     * another version, or one that did not end by itself, as when its node was lost.
-     */
-    private static boolean standsForAnother(Commit commit, Service service, Task made) {
-        return commit.before().tasksOfService(service.getId()).stream()
-                .filter(task ->
-                        isSameSlot(service, task, made) && task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE)
-                .anyMatch(task -> {
-                    Task now = commit.after().tasks().get(task.getId());
-                    boolean goes = now == null || now.getDesiredStateValue() > TaskState.COMPLETE_VALUE;
-                    boolean counts = task.getSpecVersion().equals(made.getSpecVersion())
-                            && (now == null || hasEndedByItself(now));
-                    return goes && !counts;
-                });
     }
 
     private void checkUpdate(Commit commit, String id) {
@@ -287,7 +315,7 @@ final class ServiceRules {
         return state == UpdateState.COMPLETED || state == UpdateState.ROLLBACK_COMPLETED;
     }
 
-    /** Returns whether a new task could begin in the place of one: not on a node that is paused. */
+    /** Returns whether a replacement could start. That of a global task needs an active node that is not down. */
     private static boolean mayBeReplaced(Service service, @Nullable Node node) {
         return !service.getSpec().hasGlobal()
                 || (node != null
@@ -295,7 +323,7 @@ final class ServiceRules {
                         && node.getStatus().getState() != NodeStatus.State.DOWN);
     }
 
-    /** Returns whether tasks of before go on as long as those that were made for the update fail. */
+    /** Returns whether old tasks keep running for as long as their replacements fail. */
     private static boolean startsFirst(Service service) {
         UpdateConfig config = service.getUpdateStatus().getState() == UpdateState.ROLLBACK_COMPLETED
                 ? service.getSpec().getRollback()

@@ -45,7 +45,9 @@ public final class ControlLoop {
     /** The limit in a step with a user's command, whose response waits for the step's whole log entry. */
     static final int CHANGES_BESIDE_COMMAND_MAX = 200;
 
-    /** Rounds after which a step ends although loops still change things; the next one follows at once. */
+    /**
+     * The maximum number of rounds per step. If the loops have not converged by then, the next step follows at once.
+     */
     private static final int ROUNDS_MAX = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
@@ -83,16 +85,16 @@ public final class ControlLoop {
         CommandResult handle(Transaction transaction, Instant now, Command command);
     }
 
-    /** Makes a loop without a limit on the slots of a service. */
+    /** Creates a control loop without a limit on the slots of a service. */
     public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members) {
         this(state, now, ids, members, Long.MAX_VALUE);
     }
 
     /**
-     * Makes the loop of a leader.
+     * Creates the control loop of a new leader.
      *
-     * @param members who agrees on the log at present, which is not part of the state
-     * @param slotsMax a service that asks for more slots, from before the {@link TaskLimit}, gets no new ones
+     * @param members the current Raft members, which are not part of the state
+     * @param slotsMax a service with more slots than this, which predates the {@link TaskLimit}, gets no new ones
      */
     public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members, long slotsMax) {
         NodeLiveness liveness = new NodeLiveness(state, now);
@@ -116,7 +118,7 @@ public final class ControlLoop {
         this.loops = List.copyOf(loops);
     }
 
-    /** Runs a step whose wall clock shows the time of the step. */
+    /** Runs a step with {@code now} as the wall clock time. */
     public Step step(Transaction transaction, Instant now, List<Command> commands) {
         return step(transaction, now, now, commands);
     }
@@ -124,9 +126,9 @@ public final class ControlLoop {
     /**
      * Runs the commands and all control loops.
      *
-     * @param transaction on the newest state, that of the transaction of the previous step; changes go into it. Changes
-     *     that it already holds are taken into account
-     * @param now the time of the step; never before that of the step before
+     * @param transaction receives the changes, and must start from the result of the previous step. The loops also
+     *     observe changes that it already contains
+     * @param now the time of the step, which must not go backwards
      * @param wallClock the leader's clock, for schedules
      */
     public Step step(Transaction transaction, Instant now, Instant wallClock, List<Command> commands) {
@@ -170,7 +172,7 @@ public final class ControlLoop {
         }
     }
 
-    /** Returns whether a second run of the same command would do harm; reports just say again what is so. */
+    /** Returns whether executing a command twice would do harm. Reports and dry runs are idempotent. */
     private static boolean needsDeduplication(Command command) {
         return isFromUser(command) && !command.getRotateData().getDryRun();
     }
@@ -187,7 +189,7 @@ public final class ControlLoop {
         };
     }
 
-    /** Gives the loops turns until there is nothing left to do; returns false when it had to stop before. */
+    /** Runs the loops until none makes a change; returns false if a limit stopped them first. */
     private boolean runUntilStable(Transaction transaction, Instant now, int changesMax) {
         int delivered = 0;
         int[] left = new int[loops.size()];

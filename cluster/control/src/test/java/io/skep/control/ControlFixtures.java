@@ -44,7 +44,7 @@ public final class ControlFixtures {
 
     private ControlFixtures() {}
 
-    /** Returns a source of ids that gives the same ones for the same seed. */
+    /** Returns a deterministic ID source. */
     public static IdSource ids(long seed) {
         Random random = new Random(seed);
         return new IdSource() {
@@ -81,7 +81,7 @@ public final class ControlFixtures {
                                 JoinTokens.newBuilder().setWorker(WORKER_TOKEN).setManager(MANAGER_TOKEN)));
     }
 
-    /** Returns a ready worker with 4 CPUs and 8 GiB, as a stock engine describes it. */
+    /** Returns a ready Docker Engine worker with 4 CPUs and 8 GiB. */
     public static Node.Builder node(String id) {
         return Node.newBuilder()
                 .setId(id)
@@ -123,7 +123,7 @@ public final class ControlFixtures {
                 .setReplicated(ReplicatedService.newBuilder().setReplicas(replicas));
     }
 
-    /** Returns a replicated service whose id is that of its name with "-id" added. */
+    /** Returns a replicated service with the ID {@code NAME-id}. */
     public static Service.Builder service(String name, long replicas) {
         return Service.newBuilder()
                 .setId(name + "-id")
@@ -131,7 +131,7 @@ public final class ControlFixtures {
                 .setSpecVersion(Version.getDefaultInstance());
     }
 
-    /** Returns a task of the service as an orchestrator makes it: state NEW, to be RUNNING. */
+    /** Returns a task as an orchestrator creates it: state NEW, desired state RUNNING. */
     public static Task.Builder task(String id, Service service, long slot) {
         return Task.newBuilder()
                 .setId(id)
@@ -154,7 +154,7 @@ public final class ControlFixtures {
                 .setSpec(NetworkSpec.newBuilder().setAnnotations(name(name)));
     }
 
-    /** Returns a world that holds the cluster of {@link #cluster()} and these nodes. */
+    /** Returns a state with {@link #cluster()} and these nodes. */
     public static ReplicatedTestState world(Node... nodes) {
         ReplicatedTestState world = new ReplicatedTestState();
         world.change(transaction -> {

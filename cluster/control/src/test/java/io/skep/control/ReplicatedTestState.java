@@ -45,7 +45,7 @@ public final class ReplicatedTestState {
         commit(transaction);
     }
 
-    /** Makes the transaction the newest state, here and, through its log, at the follower. */
+    /** Commits a transaction, and applies its log entry to the follower. */
     public void commit(Transaction transaction) {
         LogTransaction logged = transaction.toLog();
         long base = head.version();

@@ -63,7 +63,7 @@ public final class TestCluster {
         return new ControlLoop(ControlLoop.withSurveys(new CommandHandler(ids, liveness, List::of), loops), loops);
     }
 
-    /** Replaces the leader: another one has to go on from the state alone. */
+    /** Replaces the leader with one that is rebuilt from the state alone. */
     public void changeLeader() {
         loop = newLeader();
         step();
@@ -73,7 +73,7 @@ public final class TestCluster {
         return world.state();
     }
 
-    /** Makes changes, and lets the leader decide on them in the same step. */
+    /** Applies changes, and runs the control loops in the same step. */
     public void change(Consumer<Transaction> changes) {
         Transaction transaction = world.begin();
         changes.accept(transaction);
@@ -85,7 +85,7 @@ public final class TestCluster {
         invariant.accept(world.state());
     }
 
-    /** Runs a command of a user; returns whether it was carried out, not refused. */
+    /** Runs a user's command; returns whether it was accepted. */
     public boolean attempt(Command.Builder command) {
         return rejection(command) == null;
     }
@@ -194,7 +194,7 @@ public final class TestCluster {
         }
     }
 
-    /** Lets the agents of all live nodes take one step with those of their tasks; returns whether there was any. */
+    /** Advances each matching task on a live node by one state; returns whether any task changed. */
     public boolean agentsStep(Predicate<Task> which) {
         List<Task> due = tasks(task -> nextState(task) != null && which.test(task));
         if (!due.isEmpty()) {
@@ -208,7 +208,7 @@ public final class TestCluster {
         return !due.isEmpty();
     }
 
-    /** Returns what an agent makes of a task next, or null if it has nothing to do. */
+    /** Returns the next state that a task's agent would report, or null if there is none. */
     @Nullable
     TaskState nextState(Task task) {
         Node node = state().nodes().get(task.getNodeId());
@@ -234,7 +234,7 @@ public final class TestCluster {
         };
     }
 
-    /** Lets agents and leader work without time passing, until nobody has anything to do at once. */
+    /** Runs the agents and the leader until they are idle, without advancing the clock. */
     public void runUntilIdle() {
         for (int i = 0; i < STEPS_MAX; i++) {
             boolean leaderHasMore = nextWake != null && !nextWake.isAfter(world.now());
@@ -247,7 +247,7 @@ public final class TestCluster {
         throw new AssertionError("the cluster does not come to rest");
     }
 
-    /** Lets time pass, with agents and leader at work. */
+    /** Advances the clock while running the agents and the leader. */
     public void advance(Duration time) {
         Instant end = world.now().plus(time);
         runUntilIdle();
@@ -261,7 +261,7 @@ public final class TestCluster {
         runUntilIdle();
     }
 
-    /** Lets time pass while no agent does anything. */
+    /** Advances the clock while running only the leader. */
     public void advanceWithoutAgents(Duration time) {
         Instant end = world.now().plus(time);
         while (nextWake != null && !nextWake.isAfter(end)) {

@@ -25,7 +25,7 @@ public final class TestLeader {
     private final ReplicatedTestState world;
     private final ControlLoop loop;
 
-    /** Who agrees on the log. */
+    /** The Raft members. */
     public List<Member> members = List.of();
 
     private @Nullable Instant nextWake;
@@ -70,7 +70,7 @@ public final class TestLeader {
         return step.outcomes().getFirst();
     }
 
-    /** Makes changes as another part of the leader would, lets the loops react, and commits. */
+    /** Applies changes on behalf of another control loop, runs a step, and commits. */
     public void change(Consumer<Transaction> changes) {
         Transaction transaction = world.begin();
         changes.accept(transaction);
@@ -82,7 +82,7 @@ public final class TestLeader {
         change(transaction -> {});
     }
 
-    /** Lets time pass, and the leader act whenever it asked to. */
+    /** Advances the clock, and runs a step at each of the leader's deadlines. */
     public void advance(Duration time) {
         Instant end = world.now().plus(time);
         while (nextWake != null && !nextWake.isAfter(end)) {

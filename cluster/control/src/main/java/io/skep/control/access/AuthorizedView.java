@@ -41,7 +41,7 @@ public final class AuthorizedView implements ClusterState.View {
     private final ClusterState whole;
     private final CallerPermissions rights;
 
-    /** By the id of the service: all its tasks ask. */
+    /** Caches the role by service ID, because it is needed for each task. */
     private final Map<String, Role> roles = new ConcurrentHashMap<>();
 
     private @Nullable Set<String> networks;
@@ -51,7 +51,7 @@ public final class AuthorizedView implements ClusterState.View {
         this.rights = rights;
     }
 
-    /** Returns what a caller with the given rights sees of a state. */
+    /** Returns the part of a state that is visible with these permissions. */
     public static ClusterState of(ClusterState state, CallerPermissions rights) {
         return rights.isAdministrator() ? state : state.filteredBy(new AuthorizedView(state, rights));
     }
@@ -104,7 +104,7 @@ public final class AuthorizedView implements ClusterState.View {
     @Override
     @SuppressWarnings("unchecked")
     public <T extends Message> @Nullable T filter(Kind<T> kind, T object) {
-        // What is of another kind than these is for administrators.
+        // Any other kind of object is visible only to administrators.
         return (T)
                 switch (object) {
                     case Cluster cluster -> withoutKeys(cluster);

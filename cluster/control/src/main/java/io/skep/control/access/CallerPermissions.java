@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  * {@code shop_eu}.
  */
 public final class CallerPermissions {
-    /** The label by which {@code docker stack deploy} says what belongs to a stack. */
+    /** The label with which {@code docker stack deploy} marks the objects of a stack. */
     public static final String STACK_LABEL = "com.docker.stack.namespace";
 
     /** Allows a viewer to see environments and the contents of configs. */
     static final String ENVIRONMENT = "environment";
 
-    /** Begins the subject of a rule for those who come over a socket of its own. */
+    /** The subject prefix of a rule for the clients of a dedicated socket. */
     public static final String SOCKET = "socket:";
 
     private static final String GROUP = "group:";
@@ -53,13 +53,12 @@ public final class CallerPermissions {
         this.rules = rules;
     }
 
-    /** Returns the rules of a cluster; none before it is made. */
+    /** Returns the access rules; there are none until the cluster is initialized. */
     public static Access access(ClusterState state) {
         Cluster cluster = state.cluster();
         return cluster == null ? Access.getDefaultInstance() : cluster.getAccess();
     }
 
-    /** Returns what a caller may do under the given rules. */
     public static CallerPermissions of(Access access, ApiCaller caller) {
         String who = caller.getName().isEmpty() ? "an anonymous client" : caller.getName();
         boolean revoked = !caller.getFingerprint().isEmpty()
@@ -68,7 +67,7 @@ public final class CallerPermissions {
         if (revoked) {
             return new CallerPermissions(who, false, true, List.of());
         }
-        // A socket is made to do less, so its rule holds always.
+        // A dedicated socket exists to restrict its clients, so its rule applies even with access control disabled.
         if (!access.getEnabled() && !caller.getName().startsWith(SOCKET)) {
             return new CallerPermissions(who, true, false, List.of());
         }
@@ -79,7 +78,9 @@ public final class CallerPermissions {
         return new CallerPermissions(who, administrator, false, rules);
     }
 
-    /** A rule of a later version may have a scope that is not known here: without that it would hold everywhere. */
+    /**
+     * A rule from a newer release may have an unknown scope. Ignoring only the scope would apply the rule everywhere.
+     */
     private static boolean isUnderstood(AccessRule rule) {
         return rule.getUnknownFields().asMap().isEmpty() && (rule.getRole() != Role.ADMIN || isUnscoped(rule));
     }
@@ -90,7 +91,7 @@ public final class CallerPermissions {
                 : !subject.isEmpty() && subject.equals(caller.getName());
     }
 
-    /** Returns how messages call the caller. */
+    /** Returns the caller's name for messages. */
     public String callerName() {
         return who;
     }
@@ -99,33 +100,33 @@ public final class CallerPermissions {
         return administrator;
     }
 
-    /** Returns whether the caller's certificate is good for nothing any more. */
+    /** Returns whether the caller's certificate has been revoked. */
     public boolean isRevoked() {
         return revoked;
     }
 
-    /** Returns the largest role that the caller has anywhere. */
+    /** Returns the caller's highest role in any scope. */
     public Role highestRole() {
         return administrator ? Role.ADMIN : best(rules);
     }
 
-    /** Returns the role over an object, by what its labels say. */
+    /** Returns the role for an object, based on its labels. */
     public Role roleFor(Annotations annotations) {
         return roleFor(annotations.getLabelsMap());
     }
 
-    /** Returns the role over a repository of the cluster's registry: {@code shop/web} is that of the stack shop. */
+    /** Returns the role for a cluster registry repository: {@code shop/web} belongs to the stack {@code shop}. */
     public Role roleForRepository(String repository) {
         int slash = repository.indexOf('/');
         return roleFor(slash < 0 ? Map.of() : Map.of(STACK_LABEL, repository.substring(0, slash)));
     }
 
-    /** Returns the role over a pinned or shared volume, which is that over its stack. */
+    /** Returns the role for a pinned or shared volume, which is the role for its stack. */
     public Role roleFor(VolumeRecord volume) {
         return volume.getStack().isEmpty() ? roleFor(Map.of()) : roleForStack(volume.getStack());
     }
 
-    /** Returns the role over a whole stack, which is what gives its names and volumes. */
+    /** Returns the role for a whole stack, which governs the use of its names and volumes. */
     public Role roleForStack(String stack) {
         return roleFor(Map.of(STACK_LABEL, stack));
     }
@@ -136,7 +137,7 @@ public final class CallerPermissions {
                 : best(rules.stream().filter(rule -> covers(rule, labels)).toList());
     }
 
-    /** Returns the role over a task and its container: that over its service, or over the node that has it. */
+    /** Returns the role for a task and its container: the higher of the roles for its service and its node. */
     public Role roleFor(ClusterState state, Task task) {
         Service service = state.services().get(task.getServiceId());
         Role byService = roleFor(
@@ -148,7 +149,7 @@ public final class CallerPermissions {
         return byNode.getNumber() > byService.getNumber() ? byNode : byService;
     }
 
-    /** Returns the role over a node, which is never more than to see it and to work with the tasks there. */
+    /** Returns the role for a node. Below admin, it allows at most viewing the node and working with its tasks. */
     public Role roleFor(Node node) {
         if (administrator) {
             return Role.ADMIN;
@@ -160,7 +161,7 @@ public final class CallerPermissions {
                 .toList());
     }
 
-    /** Returns whether the role over a task may depend on the node that has it. */
+    /** Returns whether the role for a task may depend on its node. */
     boolean hasNodeScope() {
         for (AccessRule rule : rules) {
             if (rule.getNodesCount() > 0) {
@@ -170,14 +171,14 @@ public final class CallerPermissions {
         return false;
     }
 
-    /** Returns whether something beside the roles was granted, such as a network of others by its name. */
+    /** Returns whether the caller has a grant such as {@code network:NAME}. */
     boolean allows(String what, String name) {
         String wanted = canonical(what, name);
         return administrator
                 || granted(what).anyMatch(each -> canonical(what, each).equals(wanted));
     }
 
-    /** As {@link #allows}, for the kinds of grant in which a star stands for any characters. */
+    /** Like {@link #allows}, for the kinds of grant that support the wildcard {@code *}. */
     boolean allowsMatching(String what, String name) {
         return administrator || granted(what).anyMatch(pattern -> matches(pattern, name));
     }
@@ -195,7 +196,7 @@ public final class CallerPermissions {
                 .map(grant -> grant.substring(what.length() + 1));
     }
 
-    /** Neither stored grants nor specs have one spelling. */
+    /** Normalizes a name, because both stored grants and specs can spell it in several ways. */
     private static String canonical(String what, String name) {
         return switch (what) {
             case "capability" -> Capabilities.canonical(name);
@@ -209,7 +210,7 @@ public final class CallerPermissions {
         return allows("network", network.getSpec().getAnnotations().getName());
     }
 
-    /** Returns whether the environment in an object may be seen; who may change a service may see what it is. */
+    /** Returns whether the caller may see an object's environment variables. Its operators always may. */
     public boolean canSeeEnvironment(Role role, Annotations annotations) {
         return role.getNumber() >= Role.OPERATOR_VALUE
                 || rules.stream()
@@ -220,7 +221,7 @@ public final class CallerPermissions {
     private static Role best(List<AccessRule> rules) {
         Role best = Role.NONE;
         for (AccessRule rule : rules) {
-            // A role of a later version is none here.
+            // A role from a newer release grants nothing.
             if (rule.getRole() != Role.UNRECOGNIZED && rule.getRole().getNumber() > best.getNumber()) {
                 best = rule.getRole();
             }
@@ -250,7 +251,7 @@ public final class CallerPermissions {
         return patterns.stream().anyMatch(pattern -> matches(pattern, name));
     }
 
-    /** Returns whether a name is what a pattern says, in which a star stands for any characters. */
+    /** Returns whether a name matches a pattern in which {@code *} matches any characters. */
     static boolean matches(String pattern, String name) {
         List<String> parts = new ArrayList<>();
         for (String part : pattern.split("\\*", -1)) {

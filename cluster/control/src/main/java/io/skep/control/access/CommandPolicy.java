@@ -46,19 +46,19 @@ public final class CommandPolicy {
         this.limits = new ServicePolicy(state, rights);
     }
 
-    /** Returns why a command is refused, or null when its caller may give it. */
+    /** Returns why a command is denied, or null if its caller may run it. */
     public static @Nullable Denial denial(ClusterState state, Command command) {
         return command.hasCaller()
                 ? denial(state, CallerPermissions.of(CallerPermissions.access(state), command.getCaller()), command)
                 : null;
     }
 
-    /** Returns why a command would be refused for a caller with these rights, or null. */
+    /** Returns why a command would be denied with these permissions, or null. */
     public static @Nullable Denial denial(ClusterState state, CallerPermissions rights, Command command) {
         return rights.isAdministrator() ? null : new CommandPolicy(state, rights).denial(command);
     }
 
-    /** Returns what keeps an operator from working inside the container of a task, or null. */
+    /** Returns why an operator may not exec into a task's container, or null. */
     public static @Nullable String execDenial(ClusterState state, CallerPermissions rights, Task task) {
         return rights.isAdministrator() ? null : new ServicePolicy(state, rights).denial(task);
     }
@@ -182,7 +182,7 @@ public final class CommandPolicy {
         return outside != null ? outside : deniedSpec("network", spec.getAnnotations(), NetworkPolicy.denial(spec));
     }
 
-    /** A driver would fetch any secret that it has, whoever it belongs to. */
+    /** Operators may not use secret drivers, which fetch any secret regardless of its owner. */
     private @Nullable Denial create(SecretSpec spec) {
         Denial outside = checkNew("secret", spec.getAnnotations());
         return outside != null || !spec.hasDriver()
@@ -210,7 +210,7 @@ public final class CommandPolicy {
                 : deniedSpec("service", annotations(job), limits.denial(job.getSpec(), job));
     }
 
-    /** Returns why an object with these names and labels may not be made, or null. */
+    /** Returns why an object with this name and these labels may not be created, or null. */
     private @Nullable Denial checkNew(String what, Annotations annotations) {
         String name = annotations.getName();
         String stack = StackNames.of(annotations);
@@ -244,7 +244,7 @@ public final class CommandPolicy {
                         + annotations.apply(object).getName() + "; an administrator can grant the operator role");
     }
 
-    /** Returns why an object may not be changed so, or null: it must be the caller's before and after. */
+    /** Returns why an update is denied, or null. The object must be in the caller's scope both before and after. */
     private <T extends Message> @Nullable Denial checkUpdate(
             Kind<T> kind, String id, Function<T, Annotations> annotations, Annotations next) {
         Denial outside = checkExisting(kind, id, annotations);

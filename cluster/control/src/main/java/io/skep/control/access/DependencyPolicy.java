@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class DependencyPolicy {
     private DependencyPolicy() {}
 
-    /** @param current the service as it is, which may keep its dependencies */
+    /** @param current the service before the update, which may keep its dependencies */
     static @Nullable String denial(
             ClusterState state, CallerPermissions rights, ServiceSpec spec, @Nullable Service current) {
         List<Dependency> dependencies = Dependency.validIn(spec);

@@ -68,7 +68,7 @@ public final class ImagePolicy {
             Name name = Name.of(image);
             return current.stream().map(Name::of).anyMatch(name::isSameAs) ? null : denial(image);
         }
-        // An id does not say whose image it is, so it takes a role over all repositories.
+        // An image ID does not identify the owner, so it requires a role for all repositories.
         return current.contains(image) || mayRead("") || rights.allowsMatching("image", image)
                 ? null
                 : "image ID " + image + " may belong to another stack (use a name with a tag)"

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * owner's service.
  */
 final class LanNamePolicy {
-    /** Label of a service, or of its containers, with the names by which it is found. */
+    /** The service or container label that lists LAN DNS names. */
     private static final String LABEL = "io.skep.name";
 
     private static final String WILDCARD = "*";
@@ -63,7 +63,7 @@ final class LanNamePolicy {
     /**
      * Returns why a derived name is denied, or null.
      *
-     * @param current the service as it is, whose names it may keep
+     * @param current the spec before the update, whose names it may keep
      */
     @Nullable
     String takeoverDenial(ServiceSpec spec, ServiceSpec current) {
@@ -105,7 +105,7 @@ final class LanNamePolicy {
                 .anyMatch(node -> node.getDescription().getAnswersNames());
     }
 
-    /** Returns the names, in lower case, that a service gets without asking for them. */
+    /** Returns the names, in lower case, that a service gets automatically. */
     private static List<String> derived(ServiceSpec spec) {
         if (spec.getEndpoint().getPortsCount() == 0 && labelled(spec).isEmpty()) {
             return List.of();

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class MountPolicy {
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]*");
 
-    /** The templates whose values an operator cannot choose freely, as they can those of labels. */
+    /** The templates whose values an operator cannot choose freely, unlike label values. */
     private static final Pattern TEMPLATE = Pattern.compile(
             "\\{\\{-?\\s*\\.(Service\\.(?:Name|ID)|Task\\.(?:Name|ID|Slot)|Node\\.(?:ID|Hostname))\\s*-?}}");
 
-    /** Stands for the text that a template has only at run time. */
+    /** Marks a template value that is known only at run time. */
     private static final String VARIABLE = "\0";
 
     private static final Pattern NFS_DEVICE = Pattern.compile("(\\[[^]]+]|[^:/,]*):(/[^,]*)");

@@ -37,7 +37,7 @@ final class NetworkModePolicy {
         this.services = services;
     }
 
-    /** @param current the service as it is, which may keep its addresses */
+    /** @param current the service before the update, which may keep its addresses */
     @Nullable
     String denial(ServiceSpec spec, @Nullable Service current) {
         // A rollback restores the stored options.
@@ -80,7 +80,7 @@ final class NetworkModePolicy {
                 : "its network mode forms a cycle with a service outside your scope; join another service";
     }
 
-    /** Returns why the caller may not work in the namespace that a task has joined, or null. */
+    /** Returns why the caller may not exec into the network namespace that a task has joined, or null. */
     @Nullable
     String denial(Task task) {
         Task provider = state.tasks().get(task.getNetworkTaskId());

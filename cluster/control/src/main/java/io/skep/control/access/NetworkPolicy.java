@@ -11,7 +11,7 @@ final class NetworkPolicy {
     private static final Set<String> FIELDS =
             Set.of("annotations", "driver_config", "ipv6_enabled", "internal", "ipam", "attachable");
 
-    /** Others choose what the network shares with further ones, such as its number on the wire. */
+    /** The allowed driver options. Others, such as the VXLAN ID, could make the network overlap with another. */
     private static final Set<String> OPTIONS = Set.of("encrypted", "com.docker.network.driver.mtu");
 
     private NetworkPolicy() {}

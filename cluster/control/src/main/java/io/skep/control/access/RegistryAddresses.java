@@ -26,7 +26,7 @@ public final class RegistryAddresses {
     /** Returns whether an image with this address may come from the cluster registry. */
     static boolean isClusterRegistry(Registry registry, String address) {
         String port = port(address);
-        // Nodes hand each other the registry's content for a loopback name with any port.
+        // Nodes relay the registry's blobs to each other for a loopback name with any port.
         return port.equals(API_PORT) || (isLoopback(address) && (registry.getPort() != 0 || port.equals(DEFAULT_PORT)));
     }
 

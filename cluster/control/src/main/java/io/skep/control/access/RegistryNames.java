@@ -4,7 +4,7 @@ package io.skep.control.access;
 public final class RegistryNames {
     private RegistryNames() {}
 
-    /** Returns the name of an image by what it is asked for: a tag or a digest. */
+    /** Returns the name of an image for a reference, which is a tag or a digest. */
     public static String of(String repository, String reference) {
         return repository + (reference.indexOf(':') < 0 ? ":" : "@") + reference;
     }

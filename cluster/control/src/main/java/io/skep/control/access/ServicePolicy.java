@@ -92,7 +92,7 @@ final class ServicePolicy {
             "generic", "a plugin runtime",
             "resource_references", "resource references");
 
-    /** Drivers that keep logs on the node; the others send them wherever they are told. */
+    /** Drivers that keep logs on the node; the others can send them to any address. */
     private static final Set<String> LOG_DRIVERS = Set.of("", "json-file", "local", "journald", "none");
 
     /** Options that are safe for a node's default log driver, which may be a remote one. */
@@ -128,9 +128,10 @@ final class ServicePolicy {
     }
 
     /**
-     * Returns what an operator may not give a service, or null when nothing stands against it.
+     * Returns why an operator may not use a spec, or null.
      *
-     * @param current the service as it is, which may keep its published ports, image, ulimits and derived DNS names
+     * @param current the service before the update, which may keep its published ports, image, ulimits and derived DNS
+     *     names
      */
     @Nullable
     String denial(ServiceSpec spec, @Nullable Service current) {
@@ -163,11 +164,12 @@ final class ServicePolicy {
                 names.takeoverDenial(spec, before));
     }
 
-    /** Returns what in a task leads out of its container, so that an operator may not work inside it either. */
+    /** Returns the denial for a setting with which an exec process could escape the task's container, or null. */
     @Nullable
     String denial(Task task) {
         Service service = state.services().get(task.getServiceId());
-        // It may have networks that only its service names. That of published ports is in any such task.
+        // The task may have networks that only its service's spec lists. The ingress network is exempt, because every
+        // task with ingress ports is attached to it.
         List<NetworkAttachmentConfig> networks = task.getNetworksList().stream()
                 .filter(attached -> !attached.getNetwork().getSpec().getIngress())
                 .map(attached -> NetworkAttachmentConfig.newBuilder()
@@ -206,7 +208,7 @@ final class ServicePolicy {
                 each(spec.getNetworksList(), this::network));
     }
 
-    /** Trees belong to a stack, so a role over one of its services, by a label, is not enough. */
+    /** Shipped file trees belong to a stack, so a label-scoped role for one of its services is not enough. */
     private @Nullable String shippedFiles(TaskSpec spec, Annotations service) {
         String stack = service.getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
         return HostOptionSupport.shipsFiles(spec) && rights.roleForStack(stack).getNumber() < Role.OPERATOR_VALUE
@@ -337,7 +339,7 @@ final class ServicePolicy {
             return "it sets driver options on a network attachment, which requires the admin role; remove them";
         }
         Annotations annotations = network.getSpec().getAnnotations();
-        // Those of the nodes themselves are nobody's, so a role over everything is none over them.
+        // Built-in networks have no owner, so even an unscoped role does not cover them.
         boolean own = !StackNames.isBuiltInNetwork(network)
                 && rights.roleFor(annotations).getNumber() >= Role.OPERATOR_VALUE;
         return own || rights.allowsNetwork(network)
@@ -346,7 +348,7 @@ final class ServicePolicy {
                         + Grants.hint("network", shownName(network, attachment.getTarget()));
     }
 
-    /** Names a network as the caller did, unless it may know more. */
+    /** Returns the network's name if the caller may see it, or else the reference that the caller used. */
     private String shownName(Network network, String asked) {
         boolean known = StackNames.isBuiltInNetwork(network)
                 || rights.roleFor(network.getSpec().getAnnotations()) != Role.NONE;
@@ -362,7 +364,7 @@ final class ServicePolicy {
                         + OPEN_PORTS_FROM + " or higher)" + Grants.hint("port", Integer.toString(number));
     }
 
-    /** Returns the parts of specifications that are known here, for a test that goes through all there are. */
+    /** Returns the allowlisted spec fields, for the test that checks every field of a spec. */
     static Set<String> knownFields() {
         return Set.copyOf(Stream.of(SERVICE_FIELDS, TASK_FIELDS, CONTAINER_FIELDS, PRIVILEGE_FIELDS)
                 .flatMap(Set::stream)

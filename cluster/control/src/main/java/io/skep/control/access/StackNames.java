@@ -14,36 +14,37 @@ final class StackNames {
 
     private StackNames() {}
 
-    /** Returns whether a network is one of those that every cluster has: everybody knows them, nobody owns them. */
+    /**
+     * Returns whether a network exists in every cluster. Such networks are visible to all callers and have no owner.
+     */
     static boolean isBuiltInNetwork(Network network) {
         return network.getSpec().getIngress()
                 || network.getSpec().getAnnotations().containsLabels(PREDEFINED_LABEL);
     }
 
-    /** Returns the stack that an object says it is of, or the empty string. */
+    /** Returns the stack in an object's label, or the empty string. */
     static String of(Annotations annotations) {
         return annotations.getLabelsMap().getOrDefault(CallerPermissions.STACK_LABEL, "");
     }
 
-    /** Returns whether the names of a stack are the caller's to give: one object in it is not enough for that. */
+    /** Returns whether the caller may use a stack's names. A role for one of its objects is not enough. */
     static boolean isOperatorOf(CallerPermissions rights, String stack) {
         return !stack.isEmpty() && rights.roleForStack(stack).getNumber() >= Role.OPERATOR_VALUE;
     }
 
-    /** Returns whether a name is one that an object of a stack has. */
     static boolean hasStackPrefix(String stack, String name) {
         return !stack.isEmpty() && (name.equals(stack) || name.startsWith(stack + "_"));
     }
 
     /**
-     * Returns the stack of others to which a name belongs, if there is one: {@code shop_eu_data} is that of
-     * {@code shop_eu}, whatever {@code shop} would like to have.
+     * Returns the stack outside the caller's scope that owns a name, or null. If the stack {@code shop_eu} exists,
+     * {@code shop_eu_data} belongs to it and not to {@code shop}.
      */
     static @Nullable String foreignOwner(ClusterState state, CallerPermissions rights, String name) {
         return foreignOwner(state, rights, stack -> hasStackPrefix(stack, name));
     }
 
-    /** Returns whether a name with this prefix can belong to a stack of others. */
+    /** Returns whether a name with this prefix can belong to a stack outside the caller's scope. */
     static boolean prefixMayBeForeign(ClusterState state, CallerPermissions rights, String prefix) {
         return foreignOwner(state, rights, stack -> hasStackPrefix(stack, prefix) || (stack + "_").startsWith(prefix))
                 != null;

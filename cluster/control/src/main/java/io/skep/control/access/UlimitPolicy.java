@@ -12,7 +12,7 @@ final class UlimitPolicy {
     private static final List<String> UNRESTRICTED =
             List.of("as", "core", "cpu", "data", "fsize", "locks", "nproc", "rss", "stack");
 
-    /** Real-time scheduling, priority, locked memory and kernel queues take from everything else on the node. */
+    /** Real-time scheduling, priority, locked memory and kernel queues affect all other processes on the node. */
     private static final List<String> RESTRICTED =
             List.of("memlock", "msgqueue", "nice", "nofile", "rtprio", "rttime", "sigpending");
 

@@ -6,7 +6,7 @@ final class AllocationException extends Exception {
         super(message);
     }
 
-    /** Returns what is missing, for the user who waits for it. */
+    /** Returns the user-facing message, never null. */
     String text() {
         String message = getMessage();
         return message == null ? "" : message;

@@ -139,7 +139,7 @@ public final class Allocator implements Loop {
             networks.add(after);
             dirtyNetworks.add(after.getId());
         }
-        // A network may go while tasks in it are still about to stop.
+        // A network can be removed while its tasks are still stopping.
         boolean mesh = event.object().getSpec().getIngress();
         if (mesh || after == null) {
             for (Node node : state.nodes().values()) {
@@ -329,7 +329,7 @@ public final class Allocator implements Loop {
         }
     }
 
-    /** Returns whether the service has all that its spec asks for, and nothing else. */
+    /** Returns whether the service's allocated endpoint matches its spec exactly. */
     private boolean isAllocated(Service service, ClusterState state) {
         Endpoint endpoint = service.getEndpoint();
         if (!service.hasEndpoint()
@@ -389,8 +389,8 @@ public final class Allocator implements Loop {
     }
 
     /**
-     * Returns the address at which tasks of a service take it to be: an update that took it away may be rolled back
-     * before it came to them.
+     * Returns the virtual IP that the service's live tasks still use. An update that released it may be rolled back
+     * before it replaces them.
      */
     private static Optional<String> vipOfTasks(Service service, String networkId, ClusterState state) {
         return state.tasksOfService(service.getId()).stream()
@@ -400,7 +400,7 @@ public final class Allocator implements Loop {
                 .findFirst();
     }
 
-    /** Returns the ports at which tasks serve that are as the service is to be now, maybe again after a rollback. */
+    /** Returns the ports of a live task whose endpoint spec matches the service's, as it may again after a rollback. */
     private static List<PortConfig> portsOfTasks(Service service, ClusterState state) {
         return state.tasksOfService(service.getId()).stream()
                 .filter(task -> !TaskStates.isTerminal(task)
@@ -438,7 +438,7 @@ public final class Allocator implements Loop {
         return wanted.toBuilder().setPublishedPort(port).build();
     }
 
-    /** Returns the networks in which a service has a virtual address, by id; null for one that does not exist. */
+    /** Returns the networks in which a service needs a virtual IP, by ID. A missing network maps to null. */
     private static Map<String, @Nullable Network> vipNetworks(Service service, ClusterState state) {
         Map<String, @Nullable Network> found = new LinkedHashMap<>();
         EndpointSpec spec = service.getSpec().getEndpoint();
@@ -621,7 +621,7 @@ public final class Allocator implements Loop {
         }
     }
 
-    /** Returns the networks a node takes part in, the routing mesh first, each as it is now. */
+    /** Returns the current versions of the overlay networks that a node needs, with the ingress network first. */
     private Map<String, Network> overlaysOf(Node node, ClusterState state) {
         Map<String, Network> wanted = new LinkedHashMap<>();
         Network ingress = Lookups.ingress(state);

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and validates the addresses that services ask for, and those that networks reserve for them. */
+/** Reads and validates the fixed addresses of services, and the addresses that networks reserve for them. */
 public final class FixedAddresses {
     public static final String LABEL = "io.skep.addresses";
     public static final String RESERVED_LABEL = "io.skep.reserved";
@@ -150,7 +150,9 @@ public final class FixedAddresses {
                 + "; choose an address in its subnet";
     }
 
-    /** Returns what keeps an address, without a name: the caller may not be allowed to see it. */
+    /**
+     * Describes the user of an address, or returns null. It omits the name, which the caller may not be allowed to see.
+     */
     private static @Nullable String user(ClusterState state, Network network, InetAddress address, String serviceId) {
         for (Service service : state.services().values()) {
             if (in(service.getSpec().getTask(), network).contains(address)

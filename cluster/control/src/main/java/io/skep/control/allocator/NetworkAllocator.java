@@ -30,7 +30,7 @@ public final class NetworkAllocator {
     static final String OVERLAY = "overlay";
     public static final String VNI_LIST = "com.docker.network.driver.overlay.vxlanid_list";
 
-    /** Drivers whose networks each node makes for itself: nothing is allocated for them. */
+    /** Drivers whose networks each node creates locally. Nothing is allocated for them. */
     private static final Set<String> NODE_LOCAL_DRIVERS = Set.of(
             "bridge",
             "host",
@@ -48,7 +48,7 @@ public final class NetworkAllocator {
     private static final String DEFAULT_IPAM_DRIVER = "default";
     private static final String DEFAULT_POOL = "10.0.0.0/8";
 
-    /** For hosts with a route to all of the default pool. Bridge networks begin after it. */
+    /** Used when the hosts' routes cover the whole default pool. The subnets of bridge networks start above it. */
     private static final String SPARE_POOL = "172.16.0.0/16";
 
     private static final int DEFAULT_SUBNET_PREFIX = 24;
@@ -62,10 +62,10 @@ public final class NetworkAllocator {
     }
 
     private final Map<String, List<SubnetAddressPool>> pools = new HashMap<>();
-    /** The addresses that are given only on request, by network ID. */
+    /** The addresses that are allocated only on request, by network ID. */
     private final Map<String, Set<InetAddress>> reserved = new HashMap<>();
 
-    /** How many services ask for each address. Several can after an automatic rollback. */
+    /** The number of services that request each address. It can exceed one after an automatic rollback. */
     private final Map<Fixed, Integer> fixed = new HashMap<>();
 
     private final Map<Long, String> vniOwners = new HashMap<>();
@@ -88,7 +88,7 @@ public final class NetworkAllocator {
         return network.hasDriverState();
     }
 
-    /** Takes note of a network that is allocated; one that is known already is left alone. */
+    /** Starts tracking an allocated network, unless it is already tracked. */
     void add(Network network) {
         if (!isOverlay(network) || !isAllocated(network) || pools.containsKey(network.getId())) {
             return;
@@ -105,7 +105,7 @@ public final class NetworkAllocator {
         skipVnis(network);
     }
 
-    /** Gives the next networks higher VXLAN numbers: nodes may still have this one after its removal. */
+    /** Gives later networks higher VXLAN IDs, because nodes may still have this network after its removal. */
     void skipVnis(Network network) {
         for (long vni : vnis(network.getDriverState())) {
             nextVni = Math.max(nextVni, vni + 1);
@@ -119,12 +119,12 @@ public final class NetworkAllocator {
     }
 
     /**
-     * Gives a network its driver, and if it spans nodes its subnets and VXLAN numbers.
+     * Sets a network's driver, and allocates the subnets and VXLAN IDs of an overlay network.
      *
-     * @param cluster whose address pools subnets are taken from
+     * @param cluster provides the default address pools
      * @param hosts the subnets that the nodes have routes to, which automatic subnets avoid
-     * @return the network as it is to be stored
-     * @throws AllocationException when they are used up or taken
+     * @return the network to store
+     * @throws AllocationException if the subnets or IDs are exhausted or in use
      */
     Network allocate(Network network, Cluster cluster, List<Subnet> hosts) throws AllocationException {
         String driver = network.getSpec().getDriverConfig().getName();
@@ -153,7 +153,6 @@ public final class NetworkAllocator {
         return allocated;
     }
 
-    /** Returns whether the network has addresses to give. */
     boolean hasPools(String networkId) {
         return pools.containsKey(networkId);
     }
@@ -187,9 +186,9 @@ public final class NetworkAllocator {
     }
 
     /**
-     * Takes one address, with prefix length, from each address family of a network: the fixed one, or else a free one.
+     * Allocates one address in CIDR notation per address family of a network: the fixed one, or else a free one.
      *
-     * @throws AllocationException when there is none, then none is taken
+     * @throws AllocationException if one is unavailable; nothing is allocated then
      */
     List<String> allocateAddresses(Network network, List<InetAddress> fixedAddresses, String owner)
             throws AllocationException {
@@ -214,9 +213,9 @@ public final class NetworkAllocator {
     }
 
     /**
-     * Takes one free IPv4 address, with prefix length.
+     * Allocates a free IPv4 address, in CIDR notation.
      *
-     * @throws AllocationException when there is none
+     * @throws AllocationException if the network has none left
      */
     String allocateIpv4(Network network, String owner) throws AllocationException {
         for (SubnetAddressPool pool : poolsOf(network.getId())) {
@@ -232,10 +231,10 @@ public final class NetworkAllocator {
     }
 
     /**
-     * Takes the addresses that somebody asks for.
+     * Allocates specific addresses.
      *
-     * @return the addresses, with prefix length
-     * @throws AllocationException when one is outside the network or taken, then none is taken
+     * @return the addresses in CIDR notation
+     * @throws AllocationException if one is outside the network or in use; nothing is allocated then
      */
     List<String> allocateRequested(Network network, List<String> wanted, String owner) throws AllocationException {
         List<InetAddress> addresses;
@@ -271,14 +270,14 @@ public final class NetworkAllocator {
                 + network.getSpec().getAnnotations().getName());
     }
 
-    /** Takes an address with prefix length, unless somebody else has it; returns whether it is the owner's now. */
+    /** Claims an address; returns false if it has another owner or is outside the network. */
     boolean claim(String networkId, String cidr, String owner) {
         InetAddress address = Subnet.parseHost(cidr);
         SubnetAddressPool pool = poolOf(networkId, address);
         return pool != null && pool.claim(address, owner);
     }
 
-    /** Gives addresses back; returns whether the owner had one of them. */
+    /** Releases addresses; returns whether the owner had any of them. */
     boolean release(String networkId, Iterable<String> cidrs, String owner) {
         boolean released = false;
         for (String cidr : cidrs) {
@@ -437,9 +436,9 @@ public final class NetworkAllocator {
     }
 
     /**
-     * Reads the VXLAN numbers that driver options name.
+     * Parses the VXLAN IDs in the driver options.
      *
-     * @throws IllegalArgumentException if they are no numbers of 24 bits
+     * @throws IllegalArgumentException if one is not a 24-bit number
      */
     public static List<Long> vnis(Driver driver) {
         String list = driver.getOptionsOrDefault(VNI_LIST, "");

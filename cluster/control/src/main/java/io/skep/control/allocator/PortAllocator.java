@@ -19,7 +19,7 @@ final class PortAllocator {
     private final Map<Key, String> owners = new HashMap<>();
     private int next = DYNAMIC_FIRST;
 
-    /** Gives a port to a service; returns false if another one has it. */
+    /** Claims a port for a service; returns false if another service owns it. */
     boolean claim(PortConfig port, String serviceId) {
         String current = owners.putIfAbsent(key(port), serviceId);
         return current == null || current.equals(serviceId);
@@ -31,15 +31,15 @@ final class PortAllocator {
         return owners.get(key(port));
     }
 
-    /** Returns whether the service had the port, which is free now. */
+    /** Releases a port if the service owns it, and returns whether it did. */
     boolean release(PortConfig port, String serviceId) {
         return owners.remove(key(port), serviceId);
     }
 
     /**
-     * Gives a service a port of the dynamic range that is neither published nor bound to an address.
+     * Allocates a port of the dynamic range that is neither published nor bound to an address.
      *
-     * @throws AllocationException when all are taken
+     * @throws AllocationException if the range is exhausted
      */
     int allocate(PortConfig.Protocol protocol, String serviceId, ClusterState state) throws AllocationException {
         Set<Key> bound = state.services().values().stream()

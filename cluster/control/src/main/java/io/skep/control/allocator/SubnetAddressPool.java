@@ -25,9 +25,9 @@ final class SubnetAddressPool {
     private long next;
 
     /**
-     * Makes a pool without owners.
+     * Creates an empty pool.
      *
-     * @param range the part of the subnet that free addresses are taken from
+     * @param range the part of the subnet that free addresses are allocated from
      */
     SubnetAddressPool(Subnet subnet, Subnet range) {
         this.subnet = subnet;
@@ -42,7 +42,7 @@ final class SubnetAddressPool {
         }
     }
 
-    /** Returns the pool of a subnet, with its gateway and auxiliary addresses taken. */
+    /** Returns the pool of a subnet, with its gateway and auxiliary addresses reserved. */
     static SubnetAddressPool of(IPAMConfig config) {
         Subnet subnet = Subnet.parseNetwork(config.getSubnet());
         SubnetAddressPool pool = new SubnetAddressPool(
@@ -58,7 +58,7 @@ final class SubnetAddressPool {
         return subnet;
     }
 
-    /** Keeps an address from being handed out; one outside the subnet is no error. */
+    /** Excludes an address from allocation. An address outside the subnet is ignored. */
     private void reserve(InetAddress address) {
         long offset = subnet.offset(address);
         if (offset >= 0) {
@@ -66,16 +66,12 @@ final class SubnetAddressPool {
         }
     }
 
-    /** Returns whether the address belongs to this subnet, whoever owns it. */
+    /** Returns whether the address is in this subnet, allocated or not. */
     boolean contains(InetAddress address) {
         return subnet.offset(address) >= 0;
     }
 
-    /**
-     * Gives an address to an owner.
-     *
-     * @return whether the owner has it now, or had it already
-     */
+    /** Claims an address; returns false if it has another owner or is outside the subnet. */
     boolean claim(InetAddress address, String owner) {
         long offset = subnet.offset(address);
         if (offset < 0) {
@@ -97,7 +93,7 @@ final class SubnetAddressPool {
         return owners.get(subnet.offset(address));
     }
 
-    /** Takes the next free address that is not withheld, with prefix length, or null when there is none. */
+    /** Allocates the next free address that is not withheld, in CIDR notation; returns null if there is none. */
     @Nullable
     String allocate(String owner, Predicate<InetAddress> withheld) {
         if (ownedInRange >= rangeLast - rangeFirst + 1) {
@@ -115,7 +111,7 @@ final class SubnetAddressPool {
         return new Subnet(subnet.at(offset), subnet.length()).toString();
     }
 
-    /** Returns whether the owner had the address, which is free now. */
+    /** Releases an address if this owner has it, and returns whether it did. */
     boolean release(InetAddress address, String owner) {
         long offset = subnet.offset(address);
         if (offset < 0 || !owners.remove(offset, owner)) {

@@ -69,7 +69,7 @@ public final class BalanceCommands {
         }
     }
 
-    /** Begins a new rebalance. The last move of a cancelled one is still supervised to its end. */
+    /** Starts a new rebalance. The last move of a cancelled one is still supervised until it finishes. */
     static Rebalance.Builder start(Rebalance.Builder run, Instant now) {
         return run.setState(Rebalance.State.RUNNING)
                 .setStartedAt(ProtoTimes.timestamp(now))

@@ -22,9 +22,9 @@ public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data) {
         PENDING
     }
 
-    /** The fate of a task; its target is the node of the replacement, or the empty string. */
+    /** The outcome for a task. The target is the node of its replacement, or the empty string. */
     public record TaskOutcome(Task task, Action action, String targetId, String reason) {}
 
-    /** The fate of some data; its target is empty if it stays or is not on any node. */
+    /** The outcome for a volume or bind mount. The target is empty if the data stays or is not on any node. */
     public record DataOutcome(TaskData data, boolean moves, String targetId, String reason, Set<String> services) {}
 }

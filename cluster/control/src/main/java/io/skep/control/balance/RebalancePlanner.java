@@ -49,7 +49,7 @@ public final class RebalancePlanner {
     /** The movable tasks of one service. */
     private static final class Movable {
         final PlacementModel.Spread spread;
-        /** As they are, in the order of their slots. */
+        /** The tasks before any trial move, in slot order. */
         final List<Task> tasks;
         /** After the trial moves, by node ID. */
         final Map<String, Deque<Task>> byNode = new TreeMap<>();
@@ -69,7 +69,7 @@ public final class RebalancePlanner {
         }
     }
 
-    /** A move that is considered. */
+    /** A candidate move. */
     private static final class Trial {
         static final Comparator<Trial> BEST_LAST = Comparator.<Trial, int[]>comparing(
                         trial -> trial.gain, Arrays::compare)
@@ -178,7 +178,7 @@ public final class RebalancePlanner {
                 skipped.putIfAbsent(DisplayFormat.serviceName(service), obstacle);
                 unsettled |= MoveRules.isUpdating(service);
             } else if (slot.size() == 1 && MoveRules.isSettled(state, service, task)) {
-                // A task can stay through a change of the placement, which its replacement would have.
+                // A task can survive a placement change, but its replacement would have the new placement.
                 movable.add(
                         task.toBuilder().setSpec(service.getSpec().getTask()).build());
             } else {
@@ -215,7 +215,7 @@ public final class RebalancePlanner {
         return moved;
     }
 
-    /** Takes from the fullest node that can give, as a task from any other might have to be replaced later. */
+    /** Moves tasks off the fullest possible node first, because any other source might have to be refilled later. */
     private boolean evenTotals() {
         Comparator<String> fullestFirst = Comparator.<String>comparingInt(nodeId -> -model.total(nodeId))
                 .thenComparing(Comparator.naturalOrder());
@@ -289,7 +289,7 @@ public final class RebalancePlanner {
         return best;
     }
 
-    /** The moves were judged one by one, and may get in each other's way. */
+    /** The moves were evaluated separately and may conflict. */
     private boolean applyIfShorter(List<Trial> chain) {
         firstTrialsEnded = true;
         int before = moves;

@@ -47,9 +47,9 @@ public final class Rebalancer implements Loop {
     static final Duration START_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
 
-    /** How often an automatic rebalance looks again for tasks that were starting or being updated. */
+    /** The maximum number of times that an automatic rebalance rechecks tasks that were starting or being updated. */
     private static final int RECHECKS_MAX = 10;
-    /** The failures are part of the cluster object, and so many of them mean that the targets are broken. */
+    /** Bounds the list of failures in the cluster object. This many failures mean that the targets are broken. */
     private static final int FAILURES_MAX = 20;
 
     private static final int ERROR_LENGTH_MAX = 500;

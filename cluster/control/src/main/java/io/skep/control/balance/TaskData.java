@@ -25,7 +25,7 @@ public record TaskData(String name, Location kind) {
         REMOTE
     }
 
-    /** Returns the data of a mount, or null if the task can keep nothing there. */
+    /** Returns the data of a mount, or null if the task cannot persist anything there. */
     static @Nullable TaskData of(ClusterState state, Task task, Mount mount) {
         if (mount.getType() == Mount.Type.BIND) {
             return mount.getReadonly() ? null : new TaskData(mount.getSource(), Location.BIND);

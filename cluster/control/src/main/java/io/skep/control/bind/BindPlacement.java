@@ -23,14 +23,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides on which nodes the sources of a task's bind mounts let it run, and words the reasons.
+ * Selects the nodes for a task by the sources of its bind mounts, and explains why it stays pending.
  *
  * <p>A node counts as having a source until it is known to lack it. A source is created only when every candidate is
  * known to lack one, and no other node has ever had this one. The tasks of a global service have one candidate each, so
  * the other nodes do not count for them.
  */
 public final class BindPlacement {
-    /** Starts each reason. */
+    /** The prefix of every reason. */
     static final String SUBJECT = "bind source ";
 
     private final ClusterState state;
@@ -53,7 +53,7 @@ public final class BindPlacement {
         this.creatable = BindSources.listed(labels, MountLabels.CREATED_BINDS);
     }
 
-    /** The IDs of the nodes that a task may take, or else the reason why it takes none. */
+    /** The IDs of the eligible nodes, or the reason why there are none. */
     public record Selection(
             Predicate<String> allows, @Nullable VolumeObstacle obstacle) {
         public static final Selection ANY = new Selection(_ -> true, null);
@@ -133,7 +133,7 @@ public final class BindPlacement {
         return source.getPresence() == Presence.PRESENT || source.getPresence() == Presence.CREATING;
     }
 
-    /** Returns the nodes that have or had a path, unless the service is kept off them and never ran there. */
+    /** Returns the nodes that have or had a path, except those that fail the constraints and never ran the service. */
     private List<Node> holders(String path) {
         return holders.computeIfAbsent(
                 path,

@@ -147,7 +147,10 @@ public final class BindSources {
                 : reported;
     }
 
-    /** Returns a task as its node gets it: with the option to create the sources that the scheduler chose it for. */
+    /**
+     * Returns the task to send to its node, with {@code CreateMountpoint} set for the sources that the node must
+     * create.
+     */
     public static Task withCreation(ClusterState state, Task task) {
         if (of(state, task).isEmpty()) {
             return task;

@@ -61,7 +61,7 @@ public final class GossipPresence {
         return changes;
     }
 
-    /** Forgets the samples, when this manager does not lead. */
+    /** Discards the samples when this manager is not the leader. */
     public void reset() {
         scores = Map.of();
     }

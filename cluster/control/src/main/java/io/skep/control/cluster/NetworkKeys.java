@@ -20,7 +20,6 @@ public final class NetworkKeys {
 
     private NetworkKeys() {}
 
-    /** Gives a new cluster its keys. */
     public static void addInitial(Cluster.Builder cluster, IdSource ids) {
         cluster.setEncryptionKeyLamportClock(ids.nextInt(FIRST_TIME_BOUND));
         for (int i = 0; i < KEYS_PER_SUBSYSTEM; i++) {

@@ -16,7 +16,7 @@ public final class NodeCertificateExpiry {
 
     private NodeCertificateExpiry() {}
 
-    /** Returns the end of the node's certificate, or the latest it may have if it cannot be read. */
+    /** Returns the expiry of the node's certificate, or the latest possible expiry if it cannot be parsed. */
     public static Instant of(Node node, Cluster cluster, Instant now) {
         if (!node.getCertificate().getCertificate().isEmpty()) {
             try (var in = node.getCertificate().getCertificate().newInput()) {

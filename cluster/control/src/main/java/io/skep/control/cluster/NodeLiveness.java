@@ -62,7 +62,9 @@ public final class NodeLiveness implements Loop {
     static final int STALLED_PERIODS = 2;
     public static final Duration HEARTBEAT_PERIOD_DEFAULT = Duration.ofSeconds(5);
     static final Duration ORPHANED_AFTER = Duration.ofHours(24);
-    /** How long a node that does not list its unconfirmed tasks gets to report those that ended while it was off. */
+    /**
+     * The time that a node which does not list its unconfirmed tasks has to report those that exited while it was off.
+     */
     static final Duration REPORTED_AFTER = Duration.ofSeconds(5);
 
     /** A daemon that starts within this time is back from a restart before its node is reported lost. */
@@ -78,13 +80,13 @@ public final class NodeLiveness implements Loop {
     private static final String DOWN_MESSAGE = "heartbeat failure";
     private static final String UNKNOWN_MESSAGE = "no manager has a session with the node";
 
-    /** Stands for the manager of a session that this leader has not heard of yet. */
+    /** The placeholder manager ID for a session that has not been reported to this leader yet. */
     private static final String UNKNOWN_MANAGER = "";
 
-    /** Stands for the manager of a worker that has not reconnected since the cluster was restored. */
+    /** The placeholder manager ID for a worker that has not reconnected since the cluster was restored. */
     private static final String RESTORE = "(restore)";
 
-    /** Stands for the manager of a node whose daemon may be restarting. */
+    /** The placeholder manager ID for a node whose daemon may be restarting. */
     private static final String RESTART = "(restart)";
 
     /**
@@ -99,20 +101,20 @@ public final class NodeLiveness implements Loop {
         }
     }
 
-    /** For each node that is not down: the last word of each manager that has one. */
+    /** The latest leases of the nodes that are not down, by node ID and manager ID. */
     private final Map<String, Map<String, Lease>> leases = new HashMap<>();
 
     /** Nodes that are down, with the start of their orphan timer; the earliest comes first. */
     private final Map<String, Instant> downSince = new LinkedHashMap<>();
 
-    /** For each node that is not down and that this leader has heard from: its last registration or first report. */
+    /** The time of each node's last registration with this leader, or else of its first report. Excludes down nodes. */
     private final Map<String, Instant> connectedAt = new HashMap<>();
 
     private final List<String> justDown = new ArrayList<>();
     private Duration heartbeatPeriod = HEARTBEAT_PERIOD_DEFAULT;
     private Instant lastAct;
 
-    /** No deadline is before this; it is made exact only when it has come. */
+    /** A lower bound of all deadlines, recomputed only when it is reached. */
     private Instant nextCheck = Instant.MAX;
 
     public NodeLiveness(ClusterState state, Instant now) {
@@ -134,15 +136,15 @@ public final class NodeLiveness implements Loop {
         }
     }
 
-    /** Takes note of a new session. */
+    /** Records a new session. */
     public void registered(Node node, String managerId, Instant now) {
         recordLease(node.getId(), managerId, newLease(now, gracePeriods(node)));
         connectedAt.put(node.getId(), now);
     }
 
     /**
-     * Returns whether the stored status of an assigned task is known to be true now. After a power cut the state says
-     * that all tasks run, until their nodes are back and have looked at their containers.
+     * Returns whether the stored status of an assigned task is known to be current. After a power cut, all tasks are
+     * stored as running until their nodes reconnect and inspect their containers.
      */
     public boolean isStatusCurrent(ClusterState state, Task task, Instant now) {
         Node node = state.nodes().get(task.getNodeId());
@@ -156,7 +158,7 @@ public final class NodeLiveness implements Loop {
                 : !now.isBefore(connected.plus(REPORTED_AFTER));
     }
 
-    /** Takes the report of a manager; nodes that are lost or back change in the transaction. */
+    /** Applies a manager's session report, and updates the status of lost and recovered nodes. */
     public CommandResult report(Transaction transaction, Instant now, ReportSessions report) {
         String manager = report.getManagerId();
         for (String id : report.getNodeIdsList()) {
@@ -270,7 +272,8 @@ public final class NodeLiveness implements Loop {
     }
 
     /**
-     * Wakes at least once in a heartbeat while there are sessions, so that only a leader that stood still acts late.
+     * Wakes at least once per heartbeat period while there are sessions, so that a late turn indicates a stalled
+     * leader.
      */
     @Override
     public @Nullable Instant nextWake() {
@@ -335,7 +338,6 @@ public final class NodeLiveness implements Loop {
         }
     }
 
-    /** Returns the task as one of which nobody will hear again. */
     public static Task orphaned(Task task, Instant now, String message) {
         return task.toBuilder()
                 .setStatus(TaskStatus.newBuilder()
@@ -377,7 +379,8 @@ public final class NodeLiveness implements Loop {
 
     private void setPeriod(Cluster cluster) {
         Duration period = ProtoTimes.duration(cluster.getSpec().getDispatcher().getHeartbeatPeriod());
-        // A shorter one is between nodes and their managers. That a manager is gone takes a node as long to notice.
+        // A shorter period applies only between nodes and their managers: nodes detect a failed manager no faster with
+        // it.
         heartbeatPeriod = period.compareTo(HEARTBEAT_PERIOD_DEFAULT) > 0 ? period : HEARTBEAT_PERIOD_DEFAULT;
     }
 

@@ -78,7 +78,7 @@ final class BackupCommands {
         return settings.getRepository().getKeyId();
     }
 
-    /** The results so far, and those of running backups, say nothing about another repository. */
+    /** Discards the results of past and running backups, which do not apply to another repository. */
     private static void forgetResults(Transaction transaction, Instant now, ClusterBackups.Builder backups) {
         if (backups.hasSettings()) {
             cancel(transaction, now, backups, "");

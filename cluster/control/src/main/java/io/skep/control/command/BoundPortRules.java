@@ -35,7 +35,7 @@ final class BoundPortRules {
             return new PortKey(port.getProtocol(), port.getPublishedPort());
         }
 
-        /** Two ports of endpoints have Docker's rules instead. */
+        /** Conflicts between two endpoint ports follow Docker's rules, and are not checked here. */
         boolean conflictsWith(Use other) {
             if (address == null || other.address == null) {
                 return address != null || other.address != null;

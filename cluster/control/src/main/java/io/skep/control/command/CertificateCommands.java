@@ -95,7 +95,7 @@ final class CertificateCommands {
     }
 
     private static NodeRole roleOf(String token, JoinTokens tokens) {
-        // Both are compared whatever the first says, in a time that tells nothing about them.
+        // Always compare both tokens, in constant time, to prevent timing attacks.
         boolean manager = isSame(tokens.getManager(), token);
         boolean worker = isSame(tokens.getWorker(), token);
         if (manager) {

@@ -49,8 +49,8 @@ final class ClusterCommands {
     }
 
     /**
-     * Makes the cluster, its first manager and its first networks. What the command leaves out is given its default:
-     * settings, join tokens, keys.
+     * Creates the cluster, its first manager and the predefined networks. Settings, join tokens and keys that the
+     * command omits get defaults.
      */
     CommandResult init(Transaction transaction, InitCluster command) {
         if (transaction.state().cluster() != null) {
@@ -178,8 +178,8 @@ final class ClusterCommands {
     }
 
     /**
-     * Takes note of the root that the cluster is to have; {@code RootCaRotator} leads the nodes there. A specification
-     * that is sent back as it was read names no other root than before, and so changes nothing.
+     * Records the desired root CA, to which {@code RootCaRotator} then migrates the nodes. A spec that a client sends
+     * back unchanged starts no rotation.
      */
     private static void beginRootRotation(RootCA.Builder root, CAConfig former, CAConfig wanted) {
         ByteString certificate = wanted.getSigningCaCert();

@@ -11,9 +11,9 @@ public final class CommandAuthorizer {
     private CommandAuthorizer() {}
 
     /**
-     * Lets a command pass, or does not.
+     * Checks that a command's caller may run it.
      *
-     * @throws CommandException NOT_FOUND when the caller may not know of the object, else PERMISSION_DENIED
+     * @throws CommandException NOT_FOUND if the object is hidden from the caller, otherwise PERMISSION_DENIED
      */
     public static void require(ClusterState state, Command command) {
         CommandPolicy.Denial refusal = CommandPolicy.denial(state, command);

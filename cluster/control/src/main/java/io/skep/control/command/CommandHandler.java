@@ -51,10 +51,10 @@ public final class CommandHandler {
     }
 
     /**
-     * Carries out one command.
+     * Executes one command.
      *
-     * @return the object by id, version and name only
-     * @throws CommandException why the command is refused; the caller rolls the transaction back
+     * @return only the ID, version and name of the affected object
+     * @throws CommandException if the command is rejected; the caller rolls the transaction back
      */
     public CommandResult handle(Transaction transaction, Instant now, Command command) {
         CommandAuthorizer.require(transaction.state(), command);

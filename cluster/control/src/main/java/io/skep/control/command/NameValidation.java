@@ -12,9 +12,9 @@ final class NameValidation {
     private NameValidation() {}
 
     /**
-     * Checks the name of a service or network.
+     * Validates the name of a service or network.
      *
-     * @throws CommandException INVALID_ARGUMENT that says what is wrong with it
+     * @throws CommandException INVALID_ARGUMENT with the reason
      */
     static void requireName(Annotations annotations) {
         String name = annotations.getName();
@@ -30,9 +30,9 @@ final class NameValidation {
     }
 
     /**
-     * Checks the name of a secret or config.
+     * Validates the name of a secret or config.
      *
-     * @throws CommandException INVALID_ARGUMENT that says what is wrong with it
+     * @throws CommandException INVALID_ARGUMENT with the reason
      */
     static void requireDataName(Annotations annotations) {
         String name = annotations.getName();

@@ -48,7 +48,7 @@ public final class NetworkCommands {
         this.ids = ids;
     }
 
-    /** Makes the networks that every cluster begins with: the routing mesh, and names for two that each node has. */
+    /** Creates the ingress network, and the entries for the node-local networks {@code bridge} and {@code host}. */
     public void createPredefined(Transaction transaction) {
         transaction.put(
                 Kind.NETWORK,
@@ -236,7 +236,7 @@ public final class NetworkCommands {
             }
             if (!config.getRange().isEmpty()) {
                 Subnet range = subnet("range", config.getRange());
-                // A pool counts addresses from the first one, so its range must begin where such a number reaches.
+                // A pool stores addresses as offsets in the subnet, so the range must start at a representable offset.
                 if (subnet == null
                         || !subnet.contains(range)
                         || subnet.offset(Subnet.parseHost(config.getRange())) < 0) {

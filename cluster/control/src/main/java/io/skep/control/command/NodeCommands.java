@@ -55,7 +55,7 @@ final class NodeCommands {
             description.getEngineBuilder().putLabels(Nodes.WITHOUT_EXECUTOR_LABEL, command.getWithoutExecutor());
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.DRAIN);
         } else if (!Nodes.withoutExecutor(node).isEmpty()) {
-            // It was drained because it ran no containers, and now it does.
+            // The node was drained because it could not run containers, and now it can.
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.ACTIVE);
         }
         registered.setDescription(description);
@@ -115,8 +115,8 @@ final class NodeCommands {
     }
 
     /**
-     * Refuses to demote a manager without whom those that are there would be no majority. One that was promoted and
-     * takes no part yet is no help, and it may never do; one that is about to go is none either.
+     * Rejects a demotion after which the reachable managers would have no quorum. Managers that are being demoted do
+     * not count, nor do promoted nodes that are not voters yet, as they may never become voters.
      */
     private void requireQuorumWithout(ClusterState state, Node node) {
         if (managers(state) == 1) {

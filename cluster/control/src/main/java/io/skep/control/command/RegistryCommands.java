@@ -114,7 +114,9 @@ public final class RegistryCommands {
         }
     }
 
-    /** Updates the time of a manifest that loses a tag to another: {@code RegistryExpiry} counts its week from then. */
+    /**
+     * Touches a manifest whose tag moves to another one, which starts its week of retention in {@code RegistryExpiry}.
+     */
     private static void renewReplaced(Transaction transaction, RegistryImage image) {
         RegistryImage before = transaction.state().registryImages().get(image.getId());
         if (before == null || before.getDigest().equals(image.getDigest())) {

@@ -63,7 +63,7 @@ final class SecretConfigCommands {
         Secret secret = Lookups.require(transaction.state(), Kind.SECRET, request.getSecretId());
         SecretSpec old = secret.getSpec();
         SecretSpec wanted = request.getSpec();
-        // Readers never see the data, so they cannot send them back.
+        // Clients never receive the data, so they cannot send it back.
         boolean sameData = wanted.getData().isEmpty() || wanted.getData().equals(old.getData());
         boolean sameRest =
                 wanted.getAnnotations().getName().equals(old.getAnnotations().getName())

@@ -151,7 +151,7 @@ final class ServiceCommands {
                 .setSpecVersion(service.getPreviousSpecVersion())
                 .setPreviousSpec(service.getSpec())
                 .setPreviousSpecVersion(service.getSpecVersion());
-        // A job is not updated task by task: it runs once more, as it was before.
+        // Jobs have no rolling update: a rollback starts a new iteration with the previous spec.
         if (isJob(service.getPreviousSpec())) {
             return swapped.setJobStatus(nextIteration(service, now))
                     .clearUpdateStatus()
@@ -164,7 +164,7 @@ final class ServiceCommands {
                 .build();
     }
 
-    /** Removes the service; its tasks follow when the orchestrators see that it is gone. */
+    /** Removes the service. {@code RemovedServiceCleaner} then marks its tasks for removal. */
     CommandResult remove(Transaction transaction, RemoveServiceRequest request) {
         Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
         transaction.remove(Kind.SERVICE, service.getId());

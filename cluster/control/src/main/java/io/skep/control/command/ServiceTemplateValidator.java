@@ -24,9 +24,9 @@ final class ServiceTemplateValidator {
     private ServiceTemplateValidator() {}
 
     /**
-     * Tries all texts that may have placeholders.
+     * Expands every field that supports templates.
      *
-     * @throws CommandException INVALID_ARGUMENT for the first that no engine can fill in
+     * @throws CommandException INVALID_ARGUMENT for the first template that no engine can expand
      */
     static void check(ServiceSpec spec) {
         String name = spec.getAnnotations().getName();

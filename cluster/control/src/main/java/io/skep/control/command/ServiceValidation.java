@@ -42,9 +42,9 @@ final class ServiceValidation {
     private ServiceValidation() {}
 
     /**
-     * Checks a spec whose mode is set.
+     * Validates a spec whose mode is set.
      *
-     * @throws CommandException for the first thing that is wrong
+     * @throws CommandException for the first invalid field
      */
     static void check(ServiceSpec spec) {
         ServiceTemplateValidator.check(spec);
@@ -83,7 +83,7 @@ final class ServiceValidation {
         }
     }
 
-    /** Unsigned on the wire; what users and old clients send as a negative number arrives as a huge one. */
+    /** Counts are unsigned on the wire, so a negative number from a user or an old client arrives as a huge one. */
     private static void requireCount(long count, String text) {
         if (count < 0) {
             throw invalid(text);
@@ -138,7 +138,7 @@ final class ServiceValidation {
         }
     }
 
-    /** Writes a number with the fewest digits, in the form with an exponent when that is how Docker prints it. */
+    /** Formats a number with the fewest digits, using an exponent where Docker does. */
     private static String shortest(double value) {
         if (value != 0 && Math.abs(value) < 1e-4) {
             String text = String.format(Locale.ROOT, "%.6e", value);

@@ -28,13 +28,13 @@ final class TaskStatusCommands {
     private static final int SHARED_LENGTH_MAX = 64;
     private static final int SHARED_MAX = 1000;
 
-    /** What many statuses say in the same words, so that a million tasks do not keep a million copies. */
+    /** Interns common status strings, so that a million tasks do not hold a million copies. */
     private final Map<String, String> shared = new HashMap<>();
 
     /**
-     * Takes over each status that is not behind the known one; a terminal state is final. Tasks that are gone are no
-     * error. A node that reports about another's task is not heard at all: the manager that took the report refuses
-     * such a one, unless the task moved in the same moment.
+     * Applies each status that is not behind the stored one; a terminal state is final. Removed tasks are skipped. A
+     * node's whole report is ignored if it includes another node's task. The receiving manager already rejects such
+     * reports, unless the task moved concurrently.
      */
     CommandResult apply(Transaction transaction, Instant now, ReportTaskStatus report) {
         Timestamp appliedAt = ProtoTimes.timestamp(now);
@@ -96,7 +96,7 @@ final class TaskStatusCommands {
             boolean known = TaskState.forNumber(status.getStateValue()) != null;
             boolean behind = status.getStateValue() < task.getStatus().getStateValue();
             boolean ahead = status.getStateValue() > task.getStatus().getStateValue();
-            // A node that lost its memory reports a task as failed that has completed meanwhile.
+            // A node that lost its local state may report a completed task as failed.
             boolean endsAgain = ahead && TaskStates.isTerminal(task);
             if (!known || behind || endsAgain || (!ahead && isSame(status, task.getStatus()))) {
                 continue;

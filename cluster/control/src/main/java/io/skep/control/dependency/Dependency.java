@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * One entry of the label {@value #LABEL}: a service that must be available before a task starts.
  *
  * @param service its name; it need not exist yet
- * @param required false if a task starts without it when it does not come
+ * @param required false if the task may start although the dependency stays unmet
  */
 public record Dependency(String service, Condition condition, boolean required) {
     public static final String LABEL = "io.skep.depends-on";

@@ -168,7 +168,7 @@ public final class ClusterStatus {
         List<String> details = new ArrayList<>(manager ? tolerance() : List.of());
         List<Hint> hints = new ArrayList<>();
         for (Finding finding : explain ? explainer().explain(node).findings() : List.<Finding>of()) {
-            // The others are about its former tasks and its last conditions.
+            // The other findings are about the node's former tasks and its last conditions.
             if (!finding.hints().isEmpty() && !finding.subjects().contains("node " + name)) {
                 if (!finding.subjects().equals(List.of(name))) {
                     details.add(String.join(", ", finding.subjects()) + ": " + finding.text());
@@ -197,7 +197,7 @@ public final class ClusterStatus {
         int paused = 0;
         List<Map.Entry<Service, ServiceHealth>> unhealthy = new ArrayList<>();
         for (Service shown : visible.services().values()) {
-            // The caller's copy may lack what tells its versions apart.
+            // The caller's filtered copy may lack the fields in which the spec versions differ.
             Service service = state.services().get(shown.getId());
             if (service == null) {
                 continue;

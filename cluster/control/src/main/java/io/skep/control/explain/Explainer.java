@@ -46,10 +46,10 @@ public final class Explainer {
     private final VolumeExplainer volumeExplainer;
 
     /**
-     * Makes one for a moment.
+     * Creates an explainer for one snapshot of the state.
      *
-     * @param state of any manager, whole, as it decides why something is so
-     * @param seen what of it may be named to who asks
+     * @param state the unfiltered state of any manager, from which the reasons are derived
+     * @param seen the caller's view; only its objects are named
      */
     public Explainer(ClusterState state, ClusterState seen, Instant now) {
         this.state = state;
@@ -61,7 +61,7 @@ public final class Explainer {
         this.taskExplainer = new TaskExplainer(state, seen, now, slots, new RestartSupervisor(state, slots), scheduler);
     }
 
-    /** Returns the newest task whose name, without its id, is this one, or null. */
+    /** Returns the newest task with this name, not counting the ID suffix, or null. */
     public static @Nullable Task newestTaskNamed(ClusterState state, String name) {
         return state.tasks().values().stream()
                 .filter(task -> DisplayFormat.name(task).equals(name))
@@ -87,7 +87,6 @@ public final class Explainer {
         }
     }
 
-    /** Explains how a service stands. */
     public Explanation explain(Service service) {
         FindingCollector findings = new FindingCollector();
         addUpdate(service, findings);
@@ -157,12 +156,12 @@ public final class Explainer {
                 : "; " + count + (count == 1 ? " node condition needs" : " node conditions need") + " attention";
     }
 
-    /** Returns the newest task of each slot that is to be there. */
+    /** Returns the newest task of each slot that should have a task. */
     private List<Task> newest(Service service) {
         List<Task> newest = new ArrayList<>();
         for (SlotKey key : slots.of(service.getId())) {
             List<Task> tasks = slots.tasks(state, key);
-            // An older task serves on if its replacement was withdrawn.
+            // An older task keeps serving if its replacement was withdrawn.
             Task last = tasks.reversed().stream()
                     .filter(TaskStates::isDesired)
                     .findFirst()
@@ -177,7 +176,7 @@ public final class Explainer {
         return newest;
     }
 
-    /** A task that runs is worth a word when it did not always run there. */
+    /** A running task is reported only if it replaced a task of the same version that failed or ran on another node. */
     private boolean isNotable(Service service, Task task) {
         Task before = taskExplainer.predecessor(service, task);
         return !taskExplainer.isRunning(task)
@@ -228,7 +227,7 @@ public final class Explainer {
         }
     }
 
-    /** Says why nodes have no task of a global service. */
+    /** Adds the reasons why nodes have no task of a global service. */
     private void addSkippedNodes(Service service, List<Task> tasks, FindingCollector findings) {
         PlacementExplainer words = new PlacementExplainer(state, visible, DisplayFormat.serviceName(service));
         Map<List<String>, List<String>> names = new LinkedHashMap<>();
@@ -249,7 +248,7 @@ public final class Explainer {
         }
     }
 
-    /** Returns a task as the service would get one next. */
+    /** Returns a sample task with the service's current spec. */
     private Task sample(Service service) {
         Task.Builder task = Task.newBuilder()
                 .setServiceId(service.getId())
@@ -262,7 +261,7 @@ public final class Explainer {
         return task.build();
     }
 
-    /** Explains how a task stands, or how it came to its end. */
+    /** Explains a task's current status, or why it terminated. */
     public Explanation explain(Task task) {
         FindingCollector findings = new FindingCollector();
         Service service = state.services().get(task.getServiceId());
@@ -292,7 +291,7 @@ public final class Explainer {
         return new Explanation("task", task.getId(), name, summary, findings.list());
     }
 
-    /** Explains how a node stands, and why it does not have what runs elsewhere. */
+    /** Explains a node's status, and why services have no task on it. */
     public Explanation explain(Node node) {
         FindingCollector findings = new FindingCollector();
         String name = DisplayFormat.name(node);
@@ -334,7 +333,7 @@ public final class Explainer {
         return new Explanation("node", node.getId(), name, summary + conditionCount(conditions), findings.list());
     }
 
-    /** Says which services cannot have a task on the node, and which could. */
+    /** Adds the services without a task on the node, and whether each could run there. */
     private void addServices(Node node, int running, FindingCollector findings) {
         Map<List<String>, List<String>> names = new LinkedHashMap<>();
         for (Service service : visible.services().values()) {

@@ -34,8 +34,8 @@ final class FindingCollector {
     }
 
     /**
-     * Returns places of which those with the same reasons are one, the most numerous first, and not too many. Those
-     * with an empty name are only counted.
+     * Groups names by their rejection reasons, and returns the largest groups first, up to a limit. Empty names are
+     * counted but not listed.
      */
     static List<RejectionGroup> groupByReasons(Map<List<String>, List<String>> namesByReasons) {
         return namesByReasons.entrySet().stream()

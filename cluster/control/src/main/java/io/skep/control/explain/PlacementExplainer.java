@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The filters alone decide whether a node passes; this class only describes the values that they compared.
  */
 final class PlacementExplainer {
-    /** A constraint is mistyped rather than meant otherwise when so many characters differ from one that exists. */
+    /** The maximum edit distance from an existing label or value at which a constraint counts as a typo. */
     private static final int TYPING_ERRORS_MAX = 2;
 
     private static final int VALUES_MAX = 5;
@@ -54,10 +54,10 @@ final class PlacementExplainer {
     private final String service;
 
     /**
-     * Makes the words for the tasks of a service.
+     * Creates an explainer for the tasks of a service.
      *
-     * @param seen what of the state may be named: of other nodes nothing is told but that they do not do
-     * @param service its name, for commands
+     * @param seen the caller's view; nodes outside it are reported as rejected, without details
+     * @param service the service name for suggested commands
      */
     PlacementExplainer(ClusterState state, ClusterState seen, String service) {
         this.state = state;
@@ -65,7 +65,7 @@ final class PlacementExplainer {
         this.service = DisplayFormat.shellQuote(service);
     }
 
-    /** Returns the name of a node, or the empty string when it is not to be named. */
+    /** Returns the name of a node, or the empty string if it is hidden from the caller. */
     String nameOf(Node node) {
         return isVisible(node) ? DisplayFormat.name(node) : "";
     }
@@ -74,7 +74,7 @@ final class PlacementExplainer {
         return visible.nodes().get(node.getId()) != null;
     }
 
-    /** Returns the reasons of a node; none if it takes the task. */
+    /** Returns why a node is rejected, or an empty list if it can run the task. */
     List<String> reasons(NodeLoad load, NodeFilters filters, int ofService) {
         return filters.rejections(load, ofService).stream()
                 .map(filter -> text(filter, load, filters, ofService))
@@ -146,7 +146,7 @@ final class PlacementExplainer {
                 missing.add("insufficient generic resource " + kind(generic));
             }
         }
-        // Each kind alone would do where two entries name the same one.
+        // If two reservations name the same kind of resource, each may fit on its own.
         return missing.isEmpty() ? "insufficient resources" : String.join(", ", missing);
     }
 
@@ -212,7 +212,7 @@ final class PlacementExplainer {
         return String.join(", ", taken);
     }
 
-    /** Returns what would help a task, where that filter turned nodes down. */
+    /** Returns the suggested fixes for the nodes that a filter rejected. */
     List<Hint> hints(NodeFilter filter, NodeFilters filters, Collection<Node> rejected, Task task) {
         Node first = rejected.iterator().next();
         return switch (filter) {
@@ -308,7 +308,7 @@ final class PlacementExplainer {
         for (int i = 0; i < constraints.size(); i++) {
             Constraint constraint = constraints.get(i);
             if (state.nodes().values().stream().noneMatch(constraint::matches)) {
-                // To take it away, the docker command wants it letter by letter.
+                // --constraint-rm needs the constraint exactly as it was written.
                 String written = task.getSpec().getPlacement().getConstraints(i);
                 hints.add(unsatisfiedHint(constraint, written, example));
             }
@@ -384,7 +384,7 @@ final class PlacementExplainer {
         return key.substring(key.lastIndexOf('.') + 1);
     }
 
-    /** The hint for a typing error: the same constraint with what exists. */
+    /** Suggests replacing a mistyped constraint with one that uses an existing key or value. */
     private Hint typoHint(Constraint constraint, String written, String text, String key, String value) {
         String better = key + (constraint.equal() ? "==" : "!=") + value;
         return new Hint(
@@ -393,7 +393,7 @@ final class PlacementExplainer {
                         + DisplayFormat.shellQuote(better) + " " + service);
     }
 
-    /** The hint for a label that is missing or has other values: give it to a node. */
+    /** Suggests adding the label to a node where that would help, or else removing the constraint. */
     private Hint addLabelHint(
             String text, String key, String label, Constraint constraint, String written, Node example) {
         return constraint.equal() && key.startsWith(Constraint.NODE_LABELS)

@@ -25,7 +25,7 @@ public record QuorumStatus(String leaderId, int managers, int reachable) {
                 (int) voters.stream().filter(Member::reachable).count());
     }
 
-    /** Also counts out the managers that respond, but report that they cannot store entries. */
+    /** Like {@link #of(List)}, but counts managers that report a storage failure as unreachable. */
     public static QuorumStatus of(List<Member> members, ClusterState state) {
         QuorumStatus quorum = of(members);
         long failed = members.stream()

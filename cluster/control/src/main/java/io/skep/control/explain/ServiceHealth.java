@@ -131,8 +131,8 @@ public record ServiceHealth(
     }
 
     /**
-     * A node that returns from a power loss is ready before it has reported its dead tasks. The managers have given
-     * those up if the node was down, and otherwise the node lists them as unconfirmed.
+     * After a power loss, a node is ready before it has reported its dead tasks. If it was marked down, the managers
+     * have already shut those down; otherwise the node lists them as unconfirmed.
      */
     private static boolean isServing(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());

@@ -44,7 +44,7 @@ public record StatusFinding(
     public enum Severity {
         CRITICAL,
         WARNING,
-        /** A risk, and no fault: the cluster still counts as healthy. */
+        /** A risk rather than a fault: the cluster still counts as healthy. */
         NOTICE
     }
 

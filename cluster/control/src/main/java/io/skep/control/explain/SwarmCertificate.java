@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The expiry of a certificate in the cluster state.
  *
- * @param warnFrom from when it needs attention
+ * @param warnFrom the time at which warnings start
  */
 public record SwarmCertificate(Instant expiry, Instant warnFrom) {
     private static final Duration CA_WARNING = Duration.ofDays(30);

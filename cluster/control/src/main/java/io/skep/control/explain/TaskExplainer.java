@@ -52,10 +52,10 @@ final class TaskExplainer {
     private final RestartSupervisor restarts;
     private final Scheduler scheduler;
     private final NetworkGroups networkGroups;
-    /** What was said of tasks that ask for the same: a service may have thousands of them. */
+    /** Caches the diagnosis for tasks with equal filters, of which a service may have thousands. */
     private final Map<NodeFilters, Diagnosis> placements = new LinkedHashMap<>();
 
-    /** @param seen what of the state may be named */
+    /** @param seen the caller's view; only its objects are named */
     TaskExplainer(
             ClusterState state,
             ClusterState seen,
@@ -86,7 +86,7 @@ final class TaskExplainer {
         return DisplayFormat.duration(Duration.between(TaskStates.statusTime(task), now));
     }
 
-    /** Returns whether the task runs, as far as anyone can tell. */
+    /** Returns whether the task is desired and reported as running, on a node that is not down. */
     boolean isRunning(Task task) {
         return task.getStatus().getState() == TaskState.RUNNING
                 && TaskStates.isDesired(task)
@@ -106,7 +106,7 @@ final class TaskExplainer {
         return null;
     }
 
-    /** Returns the task that came into the slot after this one, or null. */
+    /** Returns the next task in the same slot, or null. */
     @Nullable
     Task successor(Service service, Task task) {
         boolean found = false;
@@ -119,7 +119,7 @@ final class TaskExplainer {
         return null;
     }
 
-    /** Returns what the newest task of a slot does or waits for. */
+    /** Explains the status of a slot's newest task. */
     Diagnosis explainCurrent(Service service, Task task) {
         TaskState reached = task.getStatus().getState();
         if (TaskStates.isTerminal(task)) {
@@ -235,7 +235,7 @@ final class TaskExplainer {
     /** A node and the filters that rejected it. */
     private record RejectedNode(Node node, List<NodeFilter> by) {}
 
-    /** Returns why no node takes the task: one that has a node from the start needs only that. */
+    /** Explains why no node can run the task. A preassigned task is checked only against its own node. */
     private Diagnosis placement(Task task) {
         return placements.computeIfAbsent(NodeFilters.of(task), filters -> {
             PlacementExplainer explainer = new PlacementExplainer(
@@ -289,7 +289,7 @@ final class TaskExplainer {
         return hints;
     }
 
-    // ---- tasks that ended
+    // ---- terminated tasks
 
     private Diagnosis explainTerminated(Service service, Task task) {
         if (task.getStatus().getState() == TaskState.COMPLETE) {
@@ -341,7 +341,7 @@ final class TaskExplainer {
         };
     }
 
-    /** Returns how the slot failed up to this task. */
+    /** Summarizes the failures in a slot, ending with this task's. */
     private String failures(Service service, Task last) {
         int count = 0;
         Instant first = TaskStates.statusTime(last);
@@ -373,9 +373,9 @@ final class TaskExplainer {
     }
 
     /**
-     * Returns the words for how a task came to its end, or why it has to.
+     * Describes how a task terminated, or why it is being shut down.
      *
-     * @param next the one after it, if there is one
+     * @param next its successor, if any
      */
     String describeTermination(Task task, @Nullable Task next) {
         String node = nodeOf(task);
@@ -390,7 +390,7 @@ final class TaskExplainer {
                 return "exited successfully " + age(task) + " ago";
             }
             default -> {
-                // What the node did to it, or what the cluster wanted.
+                // Its node or the cluster stopped it; the cause is determined below.
             }
         }
         Node home = state.nodes().get(task.getNodeId());
@@ -420,12 +420,12 @@ final class TaskExplainer {
                 : "was stopped " + age(task) + " ago, when its node was drained, down or disconnected";
     }
 
-    /** Returns what helps after a failure, by what is known of it. */
+    /** Suggests fixes for a failed task. */
     private List<Hint> failureHints(Task task) {
         String error = error(task).toLowerCase(Locale.ROOT);
         TaskSpec spec = task.getSpec();
         String service = DisplayFormat.shellQuote(task.getServiceAnnotations().getName());
-        // The rest of such an error is the output of a health check, which may say anything.
+        // Check these first: such an error can end with arbitrary health check output.
         if (error.contains(TaskErrors.OUT_OF_MEMORY)) {
             return List.of(memoryHint(task, service), logsHint(task));
         }

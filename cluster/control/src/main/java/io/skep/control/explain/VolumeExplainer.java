@@ -46,7 +46,7 @@ final class VolumeExplainer {
         return volumes.ownerId().isEmpty() ? withoutOwner(task, volumes) : onOwner(task, volumes);
     }
 
-    /** Offers first the copy on a host that has left and joined again, which gave it a new node ID. */
+    /** First suggests adopting the copy on a host that left and rejoined under a new node ID. */
     private Diagnosis withRejoinedOwners(Diagnosis diagnosis, VolumePlacement volumes) {
         List<Hint> hints = new ArrayList<>();
         for (VolumeRecord volume : volumes.volumes()) {

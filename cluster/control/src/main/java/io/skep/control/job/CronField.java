@@ -42,7 +42,7 @@ enum CronField {
         String[] rangeAndStep = item.split("/", 2);
         String[] ends = rangeAndStep[0].split("-", 2);
         boolean stepped = rangeAndStep.length == 2;
-        // An open range does not reach the second Sunday.
+        // An open range stops at Saturday, so that it does not include Sunday again as 7.
         int end = this == DAY_OF_WEEK ? max - 1 : max;
         int first = min;
         int last = end;

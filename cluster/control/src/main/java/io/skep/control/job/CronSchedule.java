@@ -83,7 +83,7 @@ public final class CronSchedule implements Timetable {
         return schedule;
     }
 
-    /** Each date falls on each day of the week in some year, so the searches below end. */
+    /** Guarantees that the searches below terminate: each date falls on each day of the week in some year. */
     private boolean matchesSomeDay() {
         int firstDay = Long.numberOfTrailingZeros(daysOfMonth);
         return eitherDay
@@ -113,7 +113,7 @@ public final class CronSchedule implements Timetable {
         }
     }
 
-    /** Bisects, so that no missed time is visited. */
+    /** Uses a binary search instead of iterating over the missed times. */
     @Override
     public Instant latest(Instant time) {
         long high = time.getEpochSecond();

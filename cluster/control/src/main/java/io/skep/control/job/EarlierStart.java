@@ -14,7 +14,11 @@ import io.skep.wire.TaskState;
 public final class EarlierStart {
     private EarlierStart() {}
 
-    /** Takes the label with the service's dependencies, which the earlier task must have had too. */
+    /**
+     * Returns whether the service's version has started before.
+     *
+     * @param label the key of the dependency label, which must have had the same value on the earlier task
+     */
     public static boolean exists(ClusterState state, Service service, String label) {
         if (TaskStates.isJob(service)) {
             return false;

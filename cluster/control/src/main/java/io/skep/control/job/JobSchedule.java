@@ -34,7 +34,7 @@ public record JobSchedule(
     private static final int HISTORY_MAX = 100;
     private static final int ZONE_LENGTH_MAX = 64;
 
-    /** What a scheduled time does while a run is in progress. */
+    /** The action for a scheduled time that arrives while a run is in progress. */
     public enum Overlap {
         SKIP,
         QUEUE,
@@ -127,7 +127,7 @@ public record JobSchedule(
     }
 
     private static String timeZone(String name) {
-        // Spares most schedules the loading of the time zone database.
+        // Avoids loading the time zone database for most schedules.
         if (name.equalsIgnoreCase("UTC")) {
             return "UTC";
         }

@@ -27,7 +27,7 @@ public final class CommandException extends RuntimeException {
         return code;
     }
 
-    /** Returns the message that the user reads. */
+    /** Returns the user-facing message, never null. */
     public String text() {
         String message = getMessage();
         return message == null ? "" : message;

@@ -33,7 +33,7 @@ public final class CommandResults {
                 .build();
     }
 
-    /** Also says the role and whether the node is accepted, which the node waits to know. */
+    /** Includes the role and the membership, which the node is waiting for. */
     public static CommandResult of(Node node) {
         return CommandResult.newBuilder()
                 .setNode(Node.newBuilder()
@@ -87,7 +87,6 @@ public final class CommandResults {
         return CommandResult.newBuilder().setId(id).build();
     }
 
-    /** Answers what has nothing to say. */
     public static CommandResult empty() {
         return CommandResult.getDefaultInstance();
     }

@@ -24,7 +24,7 @@ public record Constraint(String key, boolean equal, String value) {
     private static final Pattern DOTTED = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
     public Constraint {
-        // Once, so that it need not be done for each node.
+        // Normalize once, rather than for each node.
         if (hasPrefix(key, NODE_LABELS)) {
             key = NODE_LABELS + key.substring(NODE_LABELS.length());
         } else if (hasPrefix(key, ENGINE_LABELS)) {
@@ -34,7 +34,7 @@ public record Constraint(String key, boolean equal, String value) {
         }
     }
 
-    /** Returns it as users write it. */
+    /** Returns the constraint in CLI syntax. */
     public String text() {
         return key + (equal ? "==" : "!=") + value;
     }
@@ -52,7 +52,7 @@ public record Constraint(String key, boolean equal, String value) {
         return equal && !key.equals(ADDRESS);
     }
 
-    /** Returns what a node has as the value that is compared, or null if the key names no such value. */
+    /** Returns the node's value for this constraint's key, or null if the key is not a comparable attribute. */
     @Nullable
     public String valueOn(Node node) {
         return switch (key) {

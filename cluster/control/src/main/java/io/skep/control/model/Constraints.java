@@ -14,9 +14,9 @@ public final class Constraints {
     private Constraints() {}
 
     /**
-     * Reads constraints.
+     * Parses constraints.
      *
-     * @throws CommandException {@code UNKNOWN}, as Docker answers, if one is not understood
+     * @throws CommandException {@code UNKNOWN}, as in Docker, if one is invalid
      */
     public static List<Constraint> parse(List<String> expressions) {
         List<Constraint> constraints = new ArrayList<>(expressions.size());
@@ -26,7 +26,7 @@ public final class Constraints {
         return constraints;
     }
 
-    /** Returns the constraints of a placement; one that is not understood, which no command lets in, binds nobody. */
+    /** Returns the constraints of a placement, or none if one is invalid. Commands reject invalid constraints. */
     public static List<Constraint> of(Placement placement) {
         if (placement.getConstraintsCount() == 0) {
             return List.of();

@@ -33,7 +33,7 @@ public enum HostOptionLabel {
     private static final int PORTS_MAX = 1024;
     private static final int ENTRY_LENGTH_MAX = 512;
 
-    /** The names that udev creates contain colons, so only one before a slash or the permissions separates. */
+    /** Names from udev contain colons, so a colon is a separator only before a slash or the permissions. */
     private static final Pattern DEVICE = Pattern.compile("(/.*?)(?::(/.*?))?(?::([rwm]{1,3}))?");
 
     private static final Pattern GROUP = Pattern.compile("[0-9]{1,9}|[A-Za-z_][\\w.@$-]*");
@@ -178,7 +178,7 @@ public enum HostOptionLabel {
                 .build();
     }
 
-    /** Returns a path in the one spelling that nodes report and grants name. */
+    /** Returns a path in the canonical form that node reports and grants use. */
     private static String path(String text) {
         List<String> names = new ArrayList<>();
         for (String name : text.split("/", -1)) {

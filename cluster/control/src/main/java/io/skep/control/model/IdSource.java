@@ -5,7 +5,7 @@ public interface IdSource {
     /** Returns a new object id: 25 characters of base 36. */
     String nextId();
 
-    /** Returns that many random bytes, fit for secrets. */
+    /** Returns random bytes that are suitable for secrets. */
     byte[] randomBytes(int count);
 
     /** Returns a number in [0, bound). */

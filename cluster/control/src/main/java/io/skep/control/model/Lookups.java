@@ -23,9 +23,9 @@ public final class Lookups {
     private Lookups() {}
 
     /**
-     * Returns the object of that id.
+     * Returns the object with this ID.
      *
-     * @throws CommandException INVALID_ARGUMENT without an id, NOT_FOUND without the object
+     * @throws CommandException INVALID_ARGUMENT if the ID is empty, NOT_FOUND if the object does not exist
      */
     public static <T extends Message> T require(ClusterState state, Kind<T> kind, String id) {
         if (id.isEmpty()) {
@@ -39,9 +39,9 @@ public final class Lookups {
     }
 
     /**
-     * Checks that an update was made from the newest version of the object.
+     * Checks that an update is based on the current version of the object.
      *
-     * @throws CommandException INVALID_ARGUMENT without a version, UNKNOWN with another one than the stored
+     * @throws CommandException INVALID_ARGUMENT if the version is missing, UNKNOWN if it differs from the stored one
      */
     public static <T extends Message> void requireVersion(Kind<T> kind, T stored, boolean given, Version version) {
         if (!given) {
@@ -55,7 +55,7 @@ public final class Lookups {
     /**
      * Returns the cluster.
      *
-     * @throws CommandException UNAVAILABLE before it is made
+     * @throws CommandException UNAVAILABLE if it is not initialized yet
      */
     public static Cluster requireCluster(ClusterState state) {
         Cluster cluster = state.cluster();
@@ -70,7 +70,7 @@ public final class Lookups {
         return new CommandException(Code.INVALID_ARGUMENT, "invalid argument");
     }
 
-    /** Returns the network of that id, or else of that name, or null. */
+    /** Looks up a network by ID, then by name; returns null if there is none. */
     public static @Nullable Network network(ClusterState state, String idOrName) {
         Network byId = state.networks().get(idOrName);
         return byId != null ? byId : state.networks().byName(idOrName);
@@ -85,14 +85,14 @@ public final class Lookups {
         return null;
     }
 
-    /** Returns the networks a service asks for: those of its task, or else those of the old field. */
+    /** Returns the networks of a service's task template, or else those of the deprecated service-level field. */
     public static List<NetworkAttachmentConfig> networksOf(ServiceSpec spec) {
         return spec.getTask().getNetworksCount() > 0 ? spec.getTask().getNetworksList() : spec.getNetworksList();
     }
 
     /**
-     * Returns what a spec from earlier refers to although it was removed since, as words for a message, or null if all
-     * is there: networks, secrets and configs that only a previous spec names may be removed.
+     * Describes a removed network, secret or config that a spec refers to, or returns null if all exist. Objects that
+     * only a previous spec uses can be removed.
      */
     public static @Nullable String missingReference(ClusterState state, ServiceSpec spec) {
         for (NetworkAttachmentConfig config : networksOf(spec)) {
@@ -124,7 +124,7 @@ public final class Lookups {
         return spec.getPortsList().stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS);
     }
 
-    /** Returns the networks a task asks for. */
+    /** Returns the networks of a task's spec, or else those of the deprecated service-level field. */
     public static List<NetworkAttachmentConfig> networksOf(Task task, @Nullable Service service) {
         if (task.getSpec().getNetworksCount() > 0 || service == null) {
             return task.getSpec().getNetworksList();

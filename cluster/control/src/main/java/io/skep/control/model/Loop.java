@@ -21,7 +21,7 @@ public interface Loop {
     /**
      * Observes a change.
      *
-     * @param state the state by now, which may hold later changes as well
+     * @param state the current state, which may already include later changes
      */
     void observe(Event<?> event, ClusterState state);
 
@@ -38,6 +38,6 @@ public interface Loop {
     @Nullable
     Instant nextWake();
 
-    /** Provides what the nodes reported for a command of this step, for the loop's next turn. */
+    /** Receives the volume survey of a command in this step, for use in the loop's next turn. */
     default void surveyed(VolumeSurvey survey) {}
 }

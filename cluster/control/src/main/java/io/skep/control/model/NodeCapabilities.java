@@ -8,19 +8,18 @@ import io.skep.wire.NodeRole;
 
 /** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
 public final class NodeCapabilities {
-    /** The engine label by which a node of Skep is known. */
+    /** The engine label that identifies a Skep node. */
     public static final String LABEL = "io.skep.version";
 
     private NodeCapabilities() {}
 
-    /** Returns whether a node runs Skep. */
     public static boolean isSkep(Node node) {
         return node.getDescription().getEngine().containsLabels(LABEL);
     }
 
     /**
-     * Returns whether all managers understand a level. This gates the fields that the leader writes of its own accord,
-     * which raise no level: a manager that is older and joins later must be able to ignore them.
+     * Returns whether all managers support a feature level. This gates fields that the leader writes without a command.
+     * They do not raise the cluster's level, so an older manager that joins later must be able to ignore them.
      */
     public static boolean managersSupport(ClusterState state, int level) {
         return FeatureLevel.inUse(state) >= level

@@ -32,7 +32,7 @@ public final class Nodes {
                 && blockingCondition(node) == null;
     }
 
-    /** Returns the condition with which a node says that it cannot start tasks, or null. */
+    /** Returns a reported condition that prevents the node from starting tasks, or null. */
     public static @Nullable NodeConditionReport blockingCondition(Node node) {
         for (NodeConditionReport condition : node.getDescription().getConditionsList()) {
             if (isBlocking(condition.getType())) {

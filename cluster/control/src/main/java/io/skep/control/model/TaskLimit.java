@@ -8,11 +8,11 @@ import io.skep.wire.ServiceSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number of tasks that services may ask for in total. Every manager holds all tasks in its heap, and one that runs
- * out of memory does so again at each start, before it can take the command that would remove them.
+ * Limits the total number of tasks that services may request. Every manager holds all tasks in its heap, and one that
+ * runs out of memory does so again at each start, before it can accept the command that would remove them.
  */
 public final class TaskLimit {
-    /** What a daemon needs without tasks. */
+    /** The heap that a daemon needs without tasks. */
     private static final long BASE_BYTES = 32L << 20;
 
     /** A running task, and its share of a response that lists all tasks. */

@@ -19,12 +19,11 @@ import org.jspecify.annotations.Nullable;
 public final class TaskStates {
     private TaskStates() {}
 
-    /** Returns whether the task has ended, in whatever way. */
     public static boolean isTerminal(Task task) {
         return task.getStatus().getStateValue() > TaskState.RUNNING_VALUE;
     }
 
-    /** Returns whether the task ended by itself, not because it was told to. */
+    /** Returns whether the task completed, failed or was rejected, rather than being shut down. */
     public static boolean terminatedOnItsOwn(Task task) {
         return switch (task.getStatus().getState()) {
             case COMPLETE, FAILED, REJECTED -> true;
@@ -37,7 +36,7 @@ public final class TaskStates {
         return task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE;
     }
 
-    /** Returns whether nothing of the task runs any more, as far as anyone can tell. */
+    /** Returns whether a task counts as stopped: it is terminal or unassigned, or its node is down or removed. */
     public static boolean isStopped(ClusterState state, Task task) {
         if (isTerminal(task)
                 || task.getNodeId().isEmpty()
@@ -94,7 +93,7 @@ public final class TaskStates {
         return volume.getMove().getTasksStay() && volume.getMove().getSourceId().equals(volume.getNodeId());
     }
 
-    /** Returns when the task came to its present status, by the clock of the managers if they saw it. */
+    /** Returns when the task reached its current status, by the managers' clock if they recorded the time. */
     public static Instant statusTime(Task task) {
         return ProtoTimes.instant(
                 task.getStatus().hasAppliedAt()

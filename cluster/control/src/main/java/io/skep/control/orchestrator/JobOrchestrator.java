@@ -167,7 +167,7 @@ public final class JobOrchestrator extends Orchestrator {
                     && Constraints.match(constraints, node)
                     && HostOptionSupport.fits(service.getSpec().getTask(), node);
             List<Task> current = current(transaction.state(), service, key);
-            // An older task may have come to its end after a newer one was made, and then nothing is left to do.
+            // An older task may have completed after its replacement was created, which finishes the slot.
             boolean done = current.stream().anyMatch(task -> task.getStatus().getState() == TaskState.COMPLETE);
             boolean open = current.isEmpty() || (!done && mayRetry(transaction.state(), service, current.getLast()));
             if (fits && open && !fillSlot(transaction, now, service, key, TaskState.COMPLETE)) {
@@ -178,8 +178,8 @@ public final class JobOrchestrator extends Orchestrator {
     }
 
     /**
-     * Returns whether a task that was to stop, as its node was lost or drained, is to be done again: when it was
-     * stopped, or failed meanwhile as it may.
+     * Returns whether to retry a task that was shut down because its node was lost or drained. If it terminated on its
+     * own in the meantime, the restart policy decides.
      */
     private boolean mayRetry(ClusterState state, Service service, Task task) {
         return !TaskStates.isDesired(task)

@@ -36,7 +36,7 @@ abstract class Orchestrator implements Loop {
         this.restarts = restarts;
     }
 
-    /** Takes up what former leaders left; called once, by the constructors of the modes. */
+    /** Queues the work that earlier leaders may have left unfinished. Each subclass constructor calls it once. */
     protected final void resume(ClusterState state) {
         for (Service service : state.services().values()) {
             if (handles(service)) {
@@ -48,10 +48,10 @@ abstract class Orchestrator implements Loop {
         }
     }
 
-    /** Returns whether the service is of the mode of this orchestrator; a mode never changes. */
+    /** Returns whether the service has this orchestrator's mode. A service's mode never changes. */
     protected abstract boolean handles(Service service);
 
-    /** Makes, removes and updates the tasks of a service; returns false if the transaction got full before the end. */
+    /** Creates, removes and updates the tasks of a service; returns false if the transaction filled up first. */
     protected abstract boolean reconcile(Transaction transaction, Instant now, Service service);
 
     /** Returns whether a task must be replaced. */
@@ -114,7 +114,7 @@ abstract class Orchestrator implements Loop {
         return slot.isEmpty() || restarts.needsRefill(state, service, slot);
     }
 
-    /** Takes note of a task that was made or changed. */
+    /** Observes a created or changed task. */
     protected void observeTask(Service service, Task task) {
         if (TaskStates.isDesired(task)
                 && !TaskStates.isTerminal(task)
@@ -178,7 +178,7 @@ abstract class Orchestrator implements Loop {
             }
         }
         if (unfinished != null) {
-            // Behind the others, which need not wait for all of a large one.
+            // Requeue it last, so that a large service does not delay the others.
             servicesToReconcile.add(unfinished);
         }
     }
@@ -190,8 +190,8 @@ abstract class Orchestrator implements Loop {
         if (task == null || service == null || !handles(service) || !mustRestart(state, task)) {
             return;
         }
-        // A replacement that fails before it was due waits like one that was never made: else an image that
-        // cannot be pulled would be tried without any delay. Its start, when due, brings it here again.
+        // A replacement that fails early still waits for its restart delay, or a failing image pull would be retried in
+        // a tight loop. It is queued here again when its start is due.
         if (TaskStates.isTerminal(task) && restarts.isDelayed(state, now, service, task)) {
             return;
         }

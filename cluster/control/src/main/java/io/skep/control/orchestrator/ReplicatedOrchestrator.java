@@ -189,9 +189,7 @@ public final class ReplicatedOrchestrator extends Orchestrator {
         return true;
     }
 
-    /**
-     * Orders slots such that the last ones are to go first: those on the most crowded nodes, then the higher numbers.
-     */
+    /** Sorts the slots to remove to the end: those on the most crowded nodes, then those with higher numbers. */
     private static List<Slot> sortForScaleDown(List<Slot> slots) {
         List<Slot> runningFirst = new ArrayList<>(slots);
         runningFirst.sort(Comparator.comparing((Slot slot) -> !slot.isRunning())

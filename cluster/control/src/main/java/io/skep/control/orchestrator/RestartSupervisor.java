@@ -147,7 +147,7 @@ public final class RestartSupervisor implements Loop {
         }
     }
 
-    /** Returns whether the slot of a job's task has completed, perhaps through a task that had been given up. */
+    /** Returns whether the slot of a job's task has completed, possibly through a task that was being shut down. */
     private boolean isJobSlotComplete(ClusterState state, Service service, Task task) {
         if (!TaskStates.isJob(service)) {
             return false;
@@ -209,7 +209,7 @@ public final class RestartSupervisor implements Loop {
                         || !TaskFreshness.isDirty(state, service, task));
     }
 
-    /** Returns whether the restart policy allows a replacement of a task that ended, or that must end. */
+    /** Returns whether the restart policy allows replacing a task that has terminated or must stop. */
     public boolean mayRestart(ClusterState state, Service service, Task task) {
         RestartPolicy policy = task.getSpec().getRestart();
         RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
@@ -237,8 +237,8 @@ public final class RestartSupervisor implements Loop {
     }
 
     /**
-     * Returns the tasks of a slot that an orchestrator has to do with: those that are to run, or else the last one if
-     * it fills its slot although it ended, because it may not be restarted.
+     * Returns the tasks that occupy a slot: those that should run, or else the last terminated task if it may not be
+     * restarted.
      */
     List<Task> current(ClusterState state, Service service, List<Task> slot) {
         if (slot.size() == 1 && slot.getFirst().getDesiredStateValue() <= TaskState.RUNNING_VALUE) {
@@ -293,8 +293,8 @@ public final class RestartSupervisor implements Loop {
     }
 
     /**
-     * Returns whether a task terminated on its own after a newer one was created. The newer one's final status can
-     * arrive much later, so it counts only where it tells a later update back to the old spec from a rollback.
+     * Returns whether a task terminated on its own after a newer one was created. The newer task's final status can
+     * arrive much later, so it is used only to distinguish a rollback from a later update back to the old spec.
      */
     private static boolean outlived(Service service, Task task, Task newer) {
         boolean superseded =
@@ -306,8 +306,8 @@ public final class RestartSupervisor implements Loop {
     }
 
     /**
-     * Returns whether the last update tried a slot in vain: its new task ended and may not be restarted. What served
-     * before, and was to go when the new one runs, goes on then, until the next update.
+     * Returns whether the last update failed for good in a slot: its new task terminated and may not be restarted. The
+     * old task of a start-first update then keeps running until the next update.
      */
     boolean isUpdateAbandoned(ClusterState state, Service service, List<Task> slot) {
         Task newest = slot.isEmpty() ? null : slot.getLast();
@@ -331,7 +331,7 @@ public final class RestartSupervisor implements Loop {
                         || current(state, service, slot).isEmpty());
     }
 
-    /** Returns whether a replacement is held back; it is not replaced itself before its own time has come. */
+    /** Returns whether a replacement is waiting for its start time. Until then, it is not replaced even if it fails. */
     boolean isDelayed(ClusterState state, Instant now, Service service, Task task) {
         return task.getDesiredState() == TaskState.READY
                 && startAt(state, service, task).isAfter(now);
@@ -358,13 +358,13 @@ public final class RestartSupervisor implements Loop {
         return startAt;
     }
 
-    /** Returns whether a task had to go because of its node, and not because it ended. */
+    /** Returns whether a task was stopped because of its node, rather than terminating on its own. */
     private static boolean lostNode(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
         boolean drained = node != null
                 && node.getSpec().getAvailability() == Availability.DRAIN
                 && TaskStates.isEvicted(state, task);
-        // A node reports SHUTDOWN unasked when its host shuts down.
+        // A node reports SHUTDOWN on its own when its host shuts down.
         boolean stopped = task.getStatus().getState() == TaskState.SHUTDOWN;
         return drained || stopped || (TaskStates.evictsTasks(node) && !TaskStates.isTerminal(task));
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * its event is delivered, so that two loops never fill the same slot.
  */
 public final class Slots implements Loop {
-    /** A new leader sorts all tasks so. */
+    /** A new leader sorts all tasks with this comparator. */
     private static final Comparator<Task> OLDEST_FIRST = (one, other) -> {
         Meta first = one.getMeta();
         Meta second = other.getMeta();
@@ -52,7 +52,7 @@ public final class Slots implements Loop {
     };
 
     private final IdSource ids;
-    /** The lists do not change and have no room to grow: most slots have one task. */
+    /** The lists are immutable and have no spare capacity, because most slots have one task. */
     private final Map<String, Map<SlotKey, List<String>>> byService = new LinkedHashMap<>();
 
     public Slots(ClusterState state, IdSource ids) {
@@ -90,7 +90,7 @@ public final class Slots implements Loop {
         return List.copyOf(byService.getOrDefault(serviceId, Map.of()).keySet());
     }
 
-    /** Shows the slots of a service that have tasks, in the order of their first task, each with its tasks. */
+    /** Visits the non-empty slots of a service with their tasks, in the order of their first task. */
     void forEach(ClusterState state, String serviceId, BiConsumer<SlotKey, List<Task>> visitor) {
         byService
                 .getOrDefault(serviceId, Map.of())
@@ -123,12 +123,12 @@ public final class Slots implements Loop {
         return slots == null ? List.of() : slots.getOrDefault(key, List.of());
     }
 
-    /** Makes the next task of a slot. */
+    /** Creates the next task of a slot. */
     Task create(Transaction transaction, Instant now, Service service, SlotKey key, TaskState desired) {
         return create(transaction, now, service, key, desired, key.nodeId());
     }
 
-    /** Makes the next task of a slot for one node, or for any if the ID is empty. */
+    /** Creates the next task of a slot, preassigned to a node unless the ID is empty. */
     Task create(Transaction transaction, Instant now, Service service, SlotKey key, TaskState desired, String nodeId) {
         Task.Builder task = Task.newBuilder()
                 .setId(ids.nextId())

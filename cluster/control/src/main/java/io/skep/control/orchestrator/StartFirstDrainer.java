@@ -178,7 +178,7 @@ public final class StartFirstDrainer implements Loop {
             TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         } else if (!isDrained(node)) {
             transaction.put(Kind.TASK, task.toBuilder().clearHandover().build());
-            // Beside an outdated task, the replacement goes on as part of the update.
+            // If the old task is outdated, its replacement continues as part of the update.
             if (!TaskStates.evictsTasks(node) && !TaskFreshness.isDirty(state, service, task)) {
                 others.forEach(other -> TaskStates.raiseDesiredState(transaction, other, TaskState.SHUTDOWN));
             }

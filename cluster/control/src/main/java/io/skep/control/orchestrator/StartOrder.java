@@ -40,7 +40,9 @@ public final class StartOrder implements Loop {
     /** How long a service waits for an optional dependency. A new leader waits again. */
     public static final Duration OPTIONAL_WAIT = Duration.ofMinutes(1);
 
-    /** How often a dependency is checked again whose node has not confirmed it; that causes no event. */
+    /**
+     * The polling interval for a dependency that its node has not confirmed yet, because confirmation causes no event.
+     */
     private static final Duration RECHECK = Duration.ofMillis(500);
 
     private final NodeLiveness liveness;

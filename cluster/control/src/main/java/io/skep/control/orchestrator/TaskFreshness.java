@@ -19,10 +19,10 @@ public final class TaskFreshness {
     private TaskFreshness() {}
 
     /**
-     * Returns whether a task must be replaced to become what its service asks for.
+     * Returns whether a task must be replaced to match its service's spec.
      *
-     * @param node the node of the task, or null if it has none: a change of nothing but the placement needs no
-     *     replacement as long as that node fits
+     * @param node the task's node, or null if it has none. If only the placement has changed and this node satisfies
+     *     it, the task is not dirty
      */
     public static boolean isDirty(Service service, Task task, @Nullable Node node) {
         if (servesElsewhere(service, task)) {
@@ -53,12 +53,12 @@ public final class TaskFreshness {
         if (!elsewhere.build().equals(task.getSpec())) {
             return true;
         }
-        // A placement that asks for nothing is as good as none.
+        // An empty placement equals an absent one.
         return !wanted.getPlacement().equals(task.getSpec().getPlacement())
                 && (node == null || !Constraints.match(Constraints.of(wanted.getPlacement()), node));
     }
 
-    /** Returns whether a task must be replaced, by the node that it has now. */
+    /** Returns whether a task must be replaced, given its current node. */
     public static boolean isDirty(ClusterState state, Service service, Task task) {
         return isDirty(service, task, state.nodes().get(task.getNodeId()));
     }
@@ -70,7 +70,7 @@ public final class TaskFreshness {
     private static boolean servesElsewhere(Service service, Task task) {
         Endpoint now = service.getEndpoint();
         Endpoint then = task.getEndpoint();
-        // Before it is allocated a task has neither, and after its end they do not matter.
+        // A task has no ports or virtual IPs before allocation, and they do not matter after it terminates.
         boolean holds = task.getStatus().getStateValue() >= TaskState.PENDING_VALUE && !TaskStates.isTerminal(task);
         if (!holds || !task.hasEndpoint()) {
             return false;
@@ -93,7 +93,7 @@ public final class TaskFreshness {
                                         address.getNetworkId().equals(old.getNetworkId()) && !address.equals(old)));
     }
 
-    /** Returns the spec that the service asks for, with the pull options of a task that has its image already. */
+    /** Returns the service's task spec, but with the task's own pull options if it already has its image. */
     private static TaskSpec wanted(Service service, Task task) {
         TaskSpec wanted = service.getSpec().getTask();
         boolean hasImage = task.getStatus().getStateValue() >= TaskState.READY_VALUE

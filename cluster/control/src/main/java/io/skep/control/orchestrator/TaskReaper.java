@@ -57,7 +57,7 @@ public final class TaskReaper implements Loop {
     public void observe(Event<?> event, ClusterState state) {
         Event<Task> task = event.as(Kind.TASK);
         if (task != null && task.after() != null) {
-            // One that has not been placed yet matters when it comes, and again when it is given up.
+            // A task matters when it is created, and again when it terminates or is shut down.
             boolean waits = task.before() != null
                     && TaskStates.isDesired(task.object())
                     && !TaskStates.isTerminal(task.object());
@@ -91,7 +91,7 @@ public final class TaskReaper implements Loop {
         }
     }
 
-    /** What a replacement waited for may go when it starts. */
+    /** Once a replacement starts, the predecessors that it waited for can be removed. */
     private void considerStart(Event<Task> event, ClusterState state) {
         Task before = event.before();
         Service service = state.services().get(event.object().getServiceId());
@@ -167,7 +167,7 @@ public final class TaskReaper implements Loop {
         Map<Long, List<Task>> runs = new TreeMap<>();
         for (Task task : slots.tasks(transaction.state(), key)) {
             if (task.getDesiredState() == TaskState.REMOVE) {
-                // It goes when it has stopped, and must not displace the task that did the work.
+                // It is removed once it has stopped, and must not displace the task that did the work.
                 continue;
             }
             if (JobRuns.isKept(job, task)) {
@@ -211,9 +211,10 @@ public final class TaskReaper implements Loop {
     }
 
     /**
-     * Returns whether the number of restarts that are left follows from the task: it ended by itself, is of the version
-     * of one that may end and be restarted, and no more than are allowed ended after it. Tasks can end out of order, as
-     * one on a lost node reports late, and the restart window counts by that time.
+     * Returns whether a task is needed to count the remaining restart attempts: it terminated on its own, its version
+     * may still be restarted, and at most the maximum number of attempts terminated after it. The order is that of the
+     * status times, which the restart window also uses. It can differ from creation order, because a lost node reports
+     * late.
      */
     private static boolean countsTowardMaxAttempts(Task task, List<Task> slot, Task servedLast) {
         long attempts = task.getSpec().getRestart().getMaxAttempts();
@@ -241,7 +242,7 @@ public final class TaskReaper implements Loop {
         return neverBegan || (TaskStates.isTerminal(task) && !isWorkDone(task, service));
     }
 
-    /** Returns whether the task is what a job counts as done: without it the job would begin again. */
+    /** Returns whether a task is a completion of the job's current iteration. Without it, the job would run again. */
     private static boolean isWorkDone(Task task, Service service) {
         return TaskStates.isJob(service)
                 && task.getStatus().getState() == TaskState.COMPLETE

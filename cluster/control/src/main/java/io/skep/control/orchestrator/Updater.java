@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 public final class Updater implements Loop {
     static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
 
-    /** How long a new task has to run before the next slot is touched: what cannot run at all ends before. */
+    /** How long a new task must run before the next slot is updated, so that a crash at startup is noticed first. */
     static final Duration STARTUP_CHECK_DELAY = Duration.ofSeconds(1);
 
     private final Slots slots;
@@ -101,7 +101,7 @@ public final class Updater implements Loop {
         };
     }
 
-    /** Takes over slots of a service: those that are not up to date will be updated. */
+    /** Queues the outdated slots among {@code keys} for an update. */
     void update(ClusterState state, Instant now, Service service, Collection<SlotKey> keys) {
         String id = service.getId();
         if (isPaused(service)) {
@@ -135,7 +135,7 @@ public final class Updater implements Loop {
         servicesToAdvance.add(id);
     }
 
-    /** Has the other tasks of a slot stopped if an up-to-date one runs, without updating the slot. */
+    /** Schedules stopping a slot's other tasks if an up-to-date one runs, without updating the slot. */
     void settleLater(SlotKey key) {
         slotsToSettle.add(key);
     }
@@ -290,7 +290,7 @@ public final class Updater implements Loop {
         return runnable.isEmpty() ? null : runnable.getLast();
     }
 
-    /** Returns whether a task stays although its service has other constraints by now. */
+    /** Returns whether a task keeps running although its service's constraints have changed. */
     private static boolean hasOutdatedConstraints(ClusterState state, Service service, Task task) {
         return isRunnable(task)
                 && !TaskStates.isTerminal(task)
@@ -307,7 +307,7 @@ public final class Updater implements Loop {
         }
         List<Task> runnable = tasks.stream().filter(Updater::isRunnable).toList();
         if (runnable.isEmpty()) {
-            // What ended for good is replaced by a new version all the same.
+            // An update replaces even a terminated task that may not be restarted.
             Task last = tasks.isEmpty() ? null : restarts.lastServingTask(state, service, tasks);
             return last != null
                     && last.getDesiredState() != TaskState.REMOVE
@@ -322,12 +322,12 @@ public final class Updater implements Loop {
     private final class Run {
         final Version version;
         final Set<SlotKey> toDo = new LinkedHashSet<>();
-        /** Tasks that stay, and are to take over the constraints of the service. */
+        /** Tasks that keep running and have yet to adopt the service's constraints. */
         final Set<String> toConstrain = new LinkedHashSet<>();
         /** In-flight slots, by the ID of the new task. */
         final Map<String, SlotKey> inHand = new LinkedHashMap<>();
 
-        /** Slots that have had their turn, with the ID of the task that was created or kept in it. */
+        /** The slots that this update has handled, with the ID of the task that it created or kept in each. */
         final Map<SlotKey, String> attempted = new HashMap<>();
 
         int slotCount;
@@ -341,7 +341,7 @@ public final class Updater implements Loop {
         private final UpdateOrder order;
         private final FailureAction failureAction;
         private final float failureRatioMax;
-        /** New tasks that were made by this update, with the time since when they run. */
+        /** The tasks that this update created, with the time at which each started running. */
         private final Map<String, Instant> updated = new HashMap<>();
 
         private final Set<String> toCheck = new LinkedHashSet<>();
@@ -384,7 +384,7 @@ public final class Updater implements Loop {
             return deciding.stream().anyMatch(each -> isRunnable(each) && !TaskFreshness.isDirty(state, service, each));
         }
 
-        /** Reads from the state what was done of this update before. */
+        /** Recovers the progress of this update from the state. */
         void resume(ClusterState state, Instant now, Service service, Collection<SlotKey> keys) {
             UpdateStatus status = service.getUpdateStatus();
             if (!isInProgress(service) || !status.hasStartedAt()) {
@@ -449,7 +449,7 @@ public final class Updater implements Loop {
             }
         }
 
-        /** Takes note of a change of a task; returns whether it matters to this update. */
+        /** Observes a task change; returns whether it affects this update. */
         boolean observe(Event<Task> event) {
             String id = event.id();
             boolean matters = inHand.containsKey(id);
@@ -476,7 +476,7 @@ public final class Updater implements Loop {
             return matters;
         }
 
-        /** Does what can be done now; returns whether the update is over. */
+        /** Advances the update as far as possible; returns whether it has finished. */
         boolean advance(Transaction transaction, Instant now, Service service) {
             wake = null;
             boolean firstTurn = !hadTurn;
@@ -517,7 +517,7 @@ public final class Updater implements Loop {
             return true;
         }
 
-        /** Lets tasks take over the constraints of the service; returns false when there is more to do than fits. */
+        /** Copies the service's constraints to the kept tasks; returns false if the transaction filled up first. */
         private boolean constrain(Transaction transaction, Service service) {
             Iterator<String> ids = toConstrain.iterator();
             while (ids.hasNext()) {
@@ -539,10 +539,7 @@ public final class Updater implements Loop {
             return true;
         }
 
-        /**
-         * Returns whether the node of a slot of a global service is there to run a new task; it may have gone
-         * meanwhile.
-         */
+        /** Returns whether the node of a global service's slot is still eligible for a new task. */
         private static boolean mayHaveTask(ClusterState state, Service service, SlotKey key) {
             Node node = state.nodes().get(key.nodeId());
             return node != null
@@ -619,7 +616,7 @@ public final class Updater implements Loop {
             boolean stopFirst = order != UpdateOrder.START_FIRST || NetworkModes.requiresStopFirst(state, service);
             if (kept == null) {
 
-                // Of what earlier updates left half done, one serves until the new task does.
+                // For start-first, one task left by earlier unfinished updates keeps serving until the new one runs.
                 stopOthers(transaction, runnable, stopFirst ? null : best(runnable));
                 Task made =
                         slots.create(transaction, now, current, key, stopFirst ? TaskState.READY : TaskState.RUNNING);
@@ -645,7 +642,7 @@ public final class Updater implements Loop {
         private boolean awaitReplaced(ClusterState state, Service service) {
             Service current = state.services().get(service.getId());
             if (current == null || !isInProgress(current)) {
-                // Nothing is to be reported as complete, and a task that stays pending would block later slots.
+                // No update awaits completion, and a task that stays pending would block later slots.
                 return false;
             }
             for (SlotKey key : slots.of(service.getId())) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Removes a superseded version of a secret or config when no service spec, previous spec, live task, running rotation
  * or rollback record of its stack needs it. The current version is never removed.
  *
- * <p>For each old version it remembers one object that needs it, and searches again only when that one lets go.
+ * <p>For each old version it caches one object that needs it, and searches again only when that object releases it.
  */
 public final class OldVersionReaper implements Loop {
     private static final String STACK_LABEL = "com.docker.stack.namespace";

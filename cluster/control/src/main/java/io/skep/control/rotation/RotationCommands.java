@@ -127,7 +127,7 @@ public final class RotationCommands {
         return CommandResults.ofId(next.id());
     }
 
-    /** Turns a request that means an existing version into one with that version's content. */
+    /** Fills in the content of a request that refers to an existing version. */
     private static RotateData withContent(ClusterState state, DataVersion current, RotateData request) {
         if (request.getRestore()) {
             DataVersion named = Objects.requireNonNull(kind(request).get(state, id(request)));
@@ -150,7 +150,7 @@ public final class RotationCommands {
                 DataVersion.digest(request.getData()).toByteArray());
     }
 
-    /** Returns the digest that the next version remembers; none if it has the deployed content itself. */
+    /** Returns the deployed digest to store in the next version; empty if that version has the deployed content. */
     private static ByteString deployedDigest(DataVersion current, RotateData request) {
         return request.getFromStack() || isDeployed(current, request) ? ByteString.EMPTY : current.deployedDigest();
     }

@@ -7,7 +7,7 @@ import io.skep.wire.NodeSpec;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 
-/** How far one service has come in a rotation. */
+/** The progress of one service in a rotation. */
 public enum RotationProgress {
     UPDATING,
     UPDATED,

@@ -10,7 +10,7 @@ import io.skep.wire.Annotations;
 import io.skep.wire.ServiceSpec;
 import java.util.List;
 
-/** What versions add to Docker's commands for services, secrets and configs. */
+/** The rules that secret and config versions add to Docker's commands for services, secrets and configs. */
 public final class VersionRules {
     /** With {@code true}, an update of a secret's or config's data creates a version instead of being rejected. */
     public static final String LABEL = "io.skep.rotate";
@@ -35,10 +35,10 @@ public final class VersionRules {
     }
 
     /**
-     * Rejects a spec that starts to use an old version, as one does whose client resolved the name just before a
-     * rotation.
+     * Rejects a spec that adds a reference to an old version. That happens if the client resolved the name just before
+     * a rotation.
      *
-     * @param before the service's spec so far; the default instance for a new service
+     * @param before the spec before the update; the default instance for a new service
      */
     public static void requireCurrent(ClusterState state, ServiceSpec spec, ServiceSpec before) {
         for (DataKind kind : DataKind.values()) {
@@ -54,7 +54,7 @@ public final class VersionRules {
         }
     }
 
-    /** Returns the hint for an update with other data than a rotated object has, or the empty string. */
+    /** Returns the hint for an update whose data differs from a rotated object's; empty if it was never rotated. */
     public static String updateHint(DataVersion version) {
         return version.info().getNumber() == 0
                 ? ""

@@ -149,7 +149,7 @@ public final class CompanionSupervisor implements Loop {
         }
     }
 
-    /** Returns false if the transaction got full before the end. */
+    /** Returns false if the transaction filled up first. */
     private boolean relocate(Transaction transaction, Instant now) {
         ClusterState state = transaction.state();
         NetworkGroups groups = new NetworkGroups(state);

@@ -100,7 +100,7 @@ public final class ConstraintEnforcer implements Loop {
         others.forEach(task -> reject(transaction, now, task, node));
     }
 
-    /** Returns whether it is plain that nobody has to go: nearly always, so that the tasks need no order. */
+    /** A fast path for the common case in which all reservations fit, which avoids sorting the tasks. */
     private static boolean allFit(Node node, List<Task> tasks) {
         Resources all = node.getDescription().getResources();
         long nanoCpus = 0;

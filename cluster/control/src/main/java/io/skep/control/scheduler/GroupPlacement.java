@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * tournament trees.
  */
 final class GroupPlacement {
-    /** From this part of the nodes on that have tasks of the service, all are offered in queues. */
+    /** All nodes go into the queues if more than one in this many is special. */
     private static final int SPECIAL_PART = 4;
 
     private record Candidate(NodeLoad load, int failures, int ofService, long order) {
@@ -45,7 +45,7 @@ final class GroupPlacement {
 
         final NodePool.Branch branch;
         final PriorityQueue<BranchCount> used = new PriorityQueue<>(FEWEST_FIRST);
-        /** The branches of this one; those without tasks are taken from here, in the order of their labels. */
+        /** The child branches in label order, from which those without tasks are picked. */
         final Iterator<NodePool.Branch> unused;
 
         int tasks;
@@ -67,10 +67,10 @@ final class GroupPlacement {
     private final BranchCount root;
 
     /**
-     * Begins to place.
+     * Starts placing a group.
      *
-     * @param pool up to date
-     * @param ofService how many tasks of the service each node has, kept up to date while tasks are placed
+     * @param pool must be up to date
+     * @param ofService the number of the service's tasks on each node, which the caller updates as it assigns tasks
      */
     GroupPlacement(
             NodePool pool,
@@ -134,7 +134,7 @@ final class GroupPlacement {
         }
     }
 
-    /** Counts the tasks of a node, which need not be of the pool, for all branches in which it is. */
+    /** Adds a node's tasks to the count of each branch that contains it. The node need not be in the pool. */
     private void countTasks(@Nullable NodeLoad load, int tasks) {
         Node node = load == null ? null : load.node();
         if (node == null) {
@@ -151,8 +151,7 @@ final class GroupPlacement {
     }
 
     /**
-     * Takes out the node for the next task, or returns null if there is none left. It is offered again by
-     * {@link #offerAgain}.
+     * Removes and returns the best node for the next task, or null if none is left. {@link #offerAgain} puts it back.
      */
     @Nullable
     NodeLoad takeBestNode() {
@@ -179,7 +178,7 @@ final class GroupPlacement {
         }
     }
 
-    /** Takes out the branch with the fewest tasks; one in which there is no node left is not put back. */
+    /** Removes and returns the child branch with the fewest tasks. The caller puts it back only if it yields a node. */
     private @Nullable BranchCount emptiest(BranchCount count) {
         while (count.unused.hasNext()) {
             NodePool.Branch branch = count.unused.next();
@@ -212,12 +211,12 @@ final class GroupPlacement {
         return best == null ? null : best.load();
     }
 
-    /** Offers a node again that was taken, if it has room for one more. */
+    /** Puts a picked node back, if it has capacity for another task. */
     void offerAgain(NodeLoad load) {
         offer(load);
     }
 
-    /** Leaves the pool as others expect it. */
+    /** Restores the suspended nodes in the pool's tournament trees. */
     void finish() {
         for (NodeLoad load : suspended) {
             pool.branchOf(load).nodes.update(pool.positionOf(load));

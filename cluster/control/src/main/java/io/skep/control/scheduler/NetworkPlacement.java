@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where a pending task may run because it shares a network namespace, and words the reasons.
+ * Selects the nodes for a task that shares a network namespace, and explains why it stays pending.
  *
  * <p>A companion follows its provider's task as soon as that is assigned; the node then waits for the container. A
  * provider goes to a node that can run the most of its companions, and waits for one that can run them all only if the
@@ -61,7 +61,7 @@ final class NetworkPlacement {
                 && !TaskStates.isEvicted(state, paired);
     }
 
-    /** Returns why the task stays pending, whatever the scheduler's filters say, or null. */
+    /** Returns why the task stays pending regardless of the scheduler's filters, or null. */
     @Nullable
     VolumeObstacle obstacle() {
         VolumeObstacle obstacle = NetworkModes.isCompanion(task.getSpec()) ? providerObstacle() : null;
@@ -137,7 +137,7 @@ final class NetworkPlacement {
                 : new VolumeObstacle("waiting for a node that can also run " + companionNames(), List.of());
     }
 
-    /** Returns the task with the ID of the task that it joins on a node. */
+    /** Returns the task with {@code network_task_id} set to its provider's task on a node, if there is one. */
     Task join(Task pending, String nodeId) {
         Task joined = providerTask(nodeId);
         return joined == null

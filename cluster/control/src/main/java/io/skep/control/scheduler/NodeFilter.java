@@ -20,7 +20,7 @@ public enum NodeFilter {
         this.text = text;
     }
 
-    /** Returns the words, as Docker has them, for that many nodes which were turned down for this reason. */
+    /** Returns the Docker-style message for {@code count} nodes that this filter rejected. */
     String explain(int count) {
         String nodes = count == 1 ? "1 node" : count + " nodes";
         return switch (this) {

@@ -48,9 +48,9 @@ public record NodeFilters(
     }
 
     /**
-     * Returns whether a node that meets the requirement has room for one more task.
+     * Returns whether a node that meets the requirement has capacity for another task.
      *
-     * @param ofService how many tasks of the service it has
+     * @param ofService the number of the service's tasks on the node
      */
     boolean admits(NodeLoad load, int ofService) {
         return (!reservesAnything() || load.hasResources(reserved))
@@ -81,7 +81,6 @@ public record NodeFilters(
                 .toList();
     }
 
-    /** Returns whether a node passes one of the filters, whatever the others say. */
     private boolean passes(NodeFilter filter, NodeLoad load, int ofService) {
         Node node = load.node();
         if (node == null) {

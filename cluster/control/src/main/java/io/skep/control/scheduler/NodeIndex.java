@@ -100,9 +100,8 @@ final class NodeIndex {
     }
 
     /**
-     * Visits the nodes that may match all constraints: every one that does, perhaps twice, and others.
-     *
-     * <p>Of the constraints that name a value, the one counts that fewest nodes match.
+     * Visits a superset of the nodes that match all constraints, some of them possibly twice. It uses the index of the
+     * most selective equality constraint.
      */
     void forEachCandidate(List<Constraint> constraints, Consumer<NodeLoad> consumer) {
         Slots fewest = null;
@@ -128,7 +127,7 @@ final class NodeIndex {
         }
     }
 
-    /** Makes equal what {@link String#equalsIgnoreCase} takes for equal. */
+    /** Folds case in the same way as {@link String#equalsIgnoreCase}. */
     private static String fold(String value) {
         char[] characters = value.toCharArray();
         for (int i = 0; i < characters.length; i++) {

@@ -40,13 +40,13 @@ public final class NodeLoad {
     private int tasks;
     private long freeNanoCpus;
     private long freeMemoryBytes;
-    // Most nodes need none of these; they are made when one does, so that a hundred thousand nodes stay small.
+    // Allocated lazily to save memory with 100,000 nodes, most of which need none of these.
     private Map<Port, Integer> ports = Map.of();
     private Map<String, Long> discrete = Map.of();
     private Set<NamedResource> named = Set.of();
 
     /**
-     * Makes the load of a node of which nothing is known.
+     * Creates an empty load, without a node object yet.
      *
      * @param change as for {@link #setNode}
      */
@@ -57,7 +57,7 @@ public final class NodeLoad {
         this.idPrefix = prefix(nodeId);
     }
 
-    /** Returns a number that orders ids as their first characters do. */
+    /** Packs the first four characters of an ID into a number that sorts like them. */
     private static int prefix(String id) {
         int prefix = 0;
         boolean beyondLatin = false;
@@ -92,9 +92,9 @@ public final class NodeLoad {
     }
 
     /**
-     * Takes note of the node as it is now.
+     * Sets the current node object.
      *
-     * @param change the number that this change gets in {@link NodeLoads}
+     * @param change the sequence number of this change in {@link NodeLoads}
      */
     void setNode(@Nullable Node newNode, long change) {
         Resources before = totalResources();
@@ -119,7 +119,7 @@ public final class NodeLoad {
         return rankedLast;
     }
 
-    /** Returns the number of the change that last changed the node itself. */
+    /** Returns the sequence number of the last change to the node object. */
     long nodeChangedAt() {
         return nodeChangedAt;
     }
@@ -132,7 +132,7 @@ public final class NodeLoad {
         return active;
     }
 
-    /** Returns what orders nodes by their active tasks, and many of those that have the same by their ids. */
+    /** Returns a sort key: the number of active tasks, then the prefix of the node ID. */
     long order() {
         return (long) active << 32 | idPrefix;
     }
@@ -196,7 +196,7 @@ public final class NodeLoad {
         return new NamedResource(resource.getKind(), resource.getValue());
     }
 
-    /** Returns the ports that a task needs of its node. */
+    /** Returns the fixed host-mode ports of a task. */
     public static List<Port> hostPorts(Task task) {
         List<PortConfig> published = task.getEndpoint().getPortsCount() > 0
                 ? task.getEndpoint().getPortsList()
@@ -224,7 +224,7 @@ public final class NodeLoad {
         return true;
     }
 
-    /** Returns whether what is left of the node covers the reservation. */
+    /** Returns whether the node's free resources cover the reservation. */
     boolean hasResources(Resources reserved) {
         if (reserved.getNanoCpus() > freeNanoCpus || reserved.getMemoryBytes() > freeMemoryBytes) {
             return false;

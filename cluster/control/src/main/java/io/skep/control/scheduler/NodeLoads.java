@@ -23,11 +23,11 @@ final class NodeLoads {
     private int freeCount;
     private int slotsEnd;
 
-    /** The slots that changed last, a ring; the change number n is at n modulo its length. */
+    /** A ring buffer of recently changed slots. Change number n is at index n modulo its length. */
     private int[] changes = new int[CAPACITY_MIN];
 
     private long changesEnd;
-    /** The first change that is remembered, unless the ring has come round since. */
+    /** The number of the oldest change in the ring buffer, unless it has wrapped around since. */
     private long changesBegin;
 
     @Nullable
@@ -40,7 +40,7 @@ final class NodeLoads {
         return bySlot[slot];
     }
 
-    /** Returns the number after the last slot that is or was in use. */
+    /** Returns one more than the highest slot ever used. */
     int slotsEnd() {
         return slotsEnd;
     }
@@ -49,7 +49,6 @@ final class NodeLoads {
         return byId.size();
     }
 
-    /** Returns the load of a node, an empty one if it has none so far. */
     NodeLoad getOrCreate(String nodeId) {
         NodeLoad known = byId.get(nodeId);
         if (known != null) {
@@ -73,7 +72,7 @@ final class NodeLoads {
         changesBegin = changesEnd;
     }
 
-    /** Takes note that a load changed; one of which nothing is left is forgotten. */
+    /** Logs a change to a load, and removes the load if it has neither a node nor tasks. */
     void markChanged(NodeLoad load) {
         changes[(int) (changesEnd++ & changes.length - 1)] = load.slot();
         if (load.isEmpty()) {
@@ -102,7 +101,7 @@ final class NodeLoads {
         return since >= changesBegin && changesEnd - since <= changes.length;
     }
 
-    /** Visits the slots that changed since, some of them more than once. */
+    /** Visits the slot of each change from number {@code since} on. A slot can occur more than once. */
     void forEachChange(long since, IntConsumer consumer) {
         for (long change = since; change < changesEnd; change++) {
             consumer.accept(changes[(int) (change & changes.length - 1)]);

@@ -35,7 +35,7 @@ final class NodePool {
     private Branch root;
     private long upTo = -1;
 
-    /** The seat of each member by its slot; seats are numbered from 1. */
+    /** Maps each member's node slot to its seat, an index into the arrays below that starts at 1. */
     private SlotCounts seats = new SlotCounts();
 
     private @Nullable Branch[] branchOfSeat = new Branch[16];
@@ -67,7 +67,7 @@ final class NodePool {
         return seats.get(load.slot()) != NO_SEAT;
     }
 
-    /** Returns the branch, of those without further branches, in which a member is. */
+    /** Returns the leaf branch that contains a member. */
     Branch branchOf(NodeLoad load) {
         Branch branch = branchOfSeat[seats.get(load.slot())];
         if (branch == null) {
@@ -80,7 +80,7 @@ final class NodePool {
         return positionOfSeat[seats.get(load.slot())];
     }
 
-    /** Returns the branch below this one, for that label of a node, or null if no member is there. */
+    /** Returns the child branch for a node's label at this level, or null if the pool has no such branch. */
     @Nullable
     Branch branchBelow(Branch branch, int level, Node node) {
         return branch.branches.get(labelOf(node, level));
@@ -95,7 +95,7 @@ final class NodePool {
         seats.forEach(visitor);
     }
 
-    /** Takes note of all that changed since the last time. */
+    /** Applies the load changes since the last update. */
     void catchUp() {
         if (upTo < 0 || !loads.hasChangesSince(upTo)) {
             rebuild();
@@ -106,7 +106,7 @@ final class NodePool {
         upTo = loads.changeCount();
     }
 
-    /** Takes note that whoever used this pool has entered all changes up to now himself. */
+    /** Records that the caller has already applied all load changes to this pool. */
     void markUpToDate() {
         upTo = loads.changeCount();
     }

@@ -27,12 +27,12 @@ final class NodeRejections {
         this.loads = loads;
     }
 
-    /** Returns about how many nodes this remembers. */
+    /** Returns the approximate number of cached nodes. */
     int size() {
         return reasons.length;
     }
 
-    /** Asks the nodes that changed since the last time; returns whether any of them can take a task now. */
+    /** Re-evaluates the nodes that changed since the last call; returns whether any node can run a task now. */
     boolean acceptsAny(SlotCounts ofService) {
         if (upTo < 0 || !loads.hasChangesSince(upTo)) {
             reasons = new NodeFilter[loads.slotsEnd()];
@@ -77,7 +77,7 @@ final class NodeRejections {
         }
     }
 
-    /** Returns why nodes were turned down, the most frequent reason first; empty when none was. */
+    /** Returns the rejection reasons, most frequent first; empty if no node was rejected. */
     String explanation() {
         String text = explanation;
         if (text == null) {

@@ -91,7 +91,7 @@ public record NodeRequirement(
         return kinds;
     }
 
-    /** Returns the labels of the preferences; what does not name a label is ignored. */
+    /** Returns the label keys of the spread preferences, ignoring descriptors that are not labels. */
     private static List<String> levels(Placement placement) {
         if (placement.getPreferencesCount() == 0) {
             return List.of();
@@ -146,7 +146,7 @@ public record NodeRequirement(
         return true;
     }
 
-    /** Returns a plugin that the engine lacks, or null; one that does not describe itself is believed to have all. */
+    /** Returns a plugin that the engine lacks, or null. A node without an engine description is assumed to have all. */
     @Nullable
     public Plugin missingPlugin(Node node) {
         if ((plugins.isEmpty() && logPlugin == null) || !node.getDescription().hasEngine()) {

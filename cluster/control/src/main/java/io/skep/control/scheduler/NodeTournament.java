@@ -21,7 +21,10 @@ final class NodeTournament {
     private int freeCount;
     private @Nullable NodeLoad[] loads = new NodeLoad[CAPACITY_MIN];
     private long[] orders = new long[CAPACITY_MIN];
-    /** The winner of each game, the final at 1; those of game n come from 2n and 2n + 1. Entries begin at capacity. */
+    /**
+     * The winner of each subtree, in heap layout: the root is 1, n has the children 2n and 2n + 1, and the leaves start
+     * at {@code capacity}.
+     */
     private int[] winners = new int[2 * CAPACITY_MIN];
 
     private long[] mostNanoCpus;
@@ -48,7 +51,9 @@ final class NodeTournament {
         return load;
     }
 
-    /** Enters a node; the games are played by {@link #update}, or by {@link #recompute} for many at once. */
+    /**
+     * Adds a node and returns its position. Call {@link #update} afterwards, or {@link #recompute} after adding many.
+     */
     int add(NodeLoad load) {
         if (freeCount == 0 && end == capacity) {
             grow();
@@ -89,7 +94,7 @@ final class NodeTournament {
         free[freeCount++] = position;
     }
 
-    /** Copies the keys of all nodes and plays all games. */
+    /** Copies the keys of all nodes and rebuilds the tree. */
     void recompute() {
         for (int position = 0; position < end; position++) {
             NodeLoad load = loads[position];
@@ -102,13 +107,13 @@ final class NodeTournament {
         }
     }
 
-    /** Copies the keys of a node and plays its games; a suspended one takes part again. */
+    /** Copies the keys of a node and recomputes its ancestors. This also resumes a suspended node. */
     void update(int position) {
         seat(position, at(position));
         recomputeAncestors(position);
     }
 
-    /** Lets a node sit out until it is updated. */
+    /** Excludes a node from searches until it is updated. */
     void suspend(int position) {
         winners[capacity + position] = NONE;
         if (tracksResources) {
@@ -155,7 +160,9 @@ final class NodeTournament {
         return at(a).nodeId().compareTo(at(b).nodeId()) <= 0 ? a : b;
     }
 
-    /** Returns the position of the best node that has so much left, or a negative number if none has. */
+    /**
+     * Returns the position of the best node with this much free CPU and memory, or a negative number if there is none.
+     */
     int best(long nanoCpus, long memoryBytes) {
         return tracksResources ? best(1, NONE, nanoCpus, memoryBytes) : winners[1];
     }

@@ -175,7 +175,7 @@ public final class PlacementModel {
                             loads.values().stream().filter(requirement::isMetBy).toList());
         }
 
-        /** Returns why no node takes another task, as the scheduler words it. */
+        /** Returns why no node can run another task, with the scheduler's messages. */
         public String rejections() {
             Map<NodeFilter, Integer> counts = new EnumMap<>(NodeFilter.class);
             loads.forEach((id, load) -> {
@@ -196,7 +196,7 @@ public final class PlacementModel {
             count(task.getNodeId(), -1);
         }
 
-        /** Puts a task on a node, and returns it as it is there. */
+        /** Adds a task to a node, and returns it with that node's ID and generic resources. */
         public Task add(Task task, String nodeId) {
             changes++;
             List<GenericResource> claimed = load(nodeId).claim(filters.reserved());

@@ -80,7 +80,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Scheduler implements Loop {
     static final int RETRY_DELAY_MILLIS = 50;
-    /** From this many recent failures of a version of a service on, a node is the last choice for it. */
+    /** A node with at least this many recent failures of a service version is ranked last for it. */
     static final int FAILURES_MAX = 5;
 
     private static final int POOLED_PER_NODE_MAX = 8;
@@ -107,7 +107,7 @@ public final class Scheduler implements Loop {
     /** The pending tasks of a group and the reason why they are pending. */
     private static final class PendingGroup {
         final Map<String, Task> tasks = new LinkedHashMap<>();
-        /** What all tasks that waited at the last try give as reason, unless some came or changed since. */
+        /** The reason that the last attempt wrote to all tasks; null if some task may have another. */
         @Nullable
         String explained;
 
@@ -172,14 +172,14 @@ public final class Scheduler implements Loop {
 
     private final NodeLoads loads = new NodeLoads();
     private final NodeIndex index = new NodeIndex(loads);
-    /** For each service the number of its wanted tasks on each node. */
+    /** The number of desired tasks on each node, by service ID. */
     private final Map<String, SlotCounts> ofService = new HashMap<>();
 
     private final TaskFailureHistory failures = new TaskFailureHistory();
     private final LruCache<NodeRequirement, NodePool> pools = new LruCache<>(NodePool::size);
     private final LruCache<NodeFilters, NodeRejections> rejections = new LruCache<>(NodeRejections::size);
     private final LastFilters lastFilters = new LastFilters();
-    /** Tasks that were counted when they were written, before the event of it came. */
+    /** Tasks that were counted at assignment, and must not be counted again when their event arrives. */
     private final Set<Task> countedAhead = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private final Map<Group, PendingGroup> waiting = new LinkedHashMap<>();
@@ -287,7 +287,7 @@ public final class Scheduler implements Loop {
                 .build();
     }
 
-    /** Takes note of whether a task waits. */
+    /** Updates the sets of pending tasks after a task change. */
     private void trackPending(@Nullable Task before, Task task) {
         String id = task.getId();
         boolean waits = isSchedulable(task);
@@ -345,7 +345,7 @@ public final class Scheduler implements Loop {
         }
     }
 
-    /** Counts what a task takes from its node now instead of what it took before. */
+    /** Updates the node loads after a task change. */
     private void count(@Nullable Task before, Task after) {
         boolean took = before != null && usesNodeResources(before);
         boolean takes = usesNodeResources(after);
@@ -369,7 +369,7 @@ public final class Scheduler implements Loop {
                 countOfService(after.getServiceId(), load, 1);
             }
             loads.markChanged(load);
-            // No waiting task gains a node by this, but the reason that it gives may change.
+            // This makes no pending task schedulable, but may change the reason in its status.
             capacityChanged = true;
             boundToTry.addAll(boundByNode.getOrDefault(after.getNodeId(), Set.of()));
         }
@@ -383,7 +383,6 @@ public final class Scheduler implements Loop {
         }
     }
 
-    /** Returns whether a task takes something from its node. */
     public static boolean usesNodeResources(Task task) {
         return !task.getNodeId().isEmpty()
                 && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
@@ -445,20 +444,20 @@ public final class Scheduler implements Loop {
     @FunctionalInterface
     public interface NodeVisitor {
         /**
-         * Is shown one.
+         * Visits one node.
          *
-         * @param ofService how many tasks of the service the node has
+         * @param ofService the number of the service's tasks on the node
          */
         void visit(NodeLoad load, NodeFilters filters, int ofService);
     }
 
-    /** Shows each node as it is looked at for a task. */
+    /** Visits each node with the task's filters. */
     public void forEachNode(Task task, NodeVisitor visitor) {
         NodeFilters filters = lastFilters.of(task);
         loads.forEach(load -> visit(task, filters, load, visitor));
     }
 
-    /** Shows one node, if it is there, as {@link #forEachNode} does. */
+    /** Visits one node with the task's filters, if the node exists. */
     public void visitNode(Task task, String nodeId, NodeVisitor visitor) {
         visit(task, lastFilters.of(task), loads.get(nodeId), visitor);
     }
@@ -469,7 +468,7 @@ public final class Scheduler implements Loop {
         }
     }
 
-    /** Returns how much is kept for nodes, services and tasks, besides what has a bound of its own. */
+    /** Returns the number of entries held for nodes, services and tasks, excluding the size-bounded caches. */
     int retainedEntries() {
         return loads.size()
                 + ofService.size()
@@ -482,7 +481,7 @@ public final class Scheduler implements Loop {
                 + neverStarted.size();
     }
 
-    /** Ends a task that was given up before any node knew of it: nobody else would. */
+    /** Sets the final status of a task that was shut down before its assignment, because no agent will report one. */
     private void shutDownUnassigned(Transaction transaction, Instant now, String taskId) {
         Task task = transaction.state().tasks().get(taskId);
         if (task != null && isShutDownUnassigned(task)) {
@@ -506,7 +505,7 @@ public final class Scheduler implements Loop {
         }
         NodeLoad load = loads.get(task.getNodeId());
         if (load == null || load.node() == null) {
-            // Who removes the node lets its tasks go.
+            // The removal of the node also terminates its tasks.
             explain(transaction, now, task, "");
             return;
         }
@@ -606,11 +605,11 @@ public final class Scheduler implements Loop {
         return counts == null ? 0 : counts.get(load.slot());
     }
 
-    /** Tries to place the tasks of a group; returns false when it had to stop before the last of them. */
+    /** Tries to place the tasks of a group; returns false if the transaction filled up first. */
     private boolean place(Transaction transaction, Instant now, Group group, PendingGroup waitingTasks) {
         Task sample = waitingTasks.tasks.values().iterator().next();
         NodeFilters filters = lastFilters.of(sample);
-        // Stays the same object while tasks are counted, even if it is empty at first.
+        // Register the counts even if they are empty, so that assignments update this same object.
         SlotCounts counts = ofService.computeIfAbsent(group.serviceId(), id -> new SlotCounts());
         boolean done;
         if (VolumePlacement.mayApply(transaction.state(), sample)
@@ -757,7 +756,7 @@ public final class Scheduler implements Loop {
                         status(TaskState.ASSIGNED, ASSIGNED, now));
                 break;
             }
-            // The same one at every attempt, whatever the nodes' ranks, so that the status is not rewritten.
+            // Pick the same reason at every attempt, regardless of node ranks, so that the status is not rewritten.
             String why = exclusion == null ? excluded : exclusion.message();
             excluded = excluded == null || (why != null && why.compareTo(excluded) < 0) ? why : excluded;
             load = placement.takeBestNode();
@@ -785,7 +784,7 @@ public final class Scheduler implements Loop {
         countedAhead.add(written);
     }
 
-    /** Tells the tasks that still wait why; returns false when it had to stop before the last of them. */
+    /** Writes the reason to the tasks that stay pending; returns false if the transaction filled up first. */
     private boolean explain(Transaction transaction, Instant now, PendingGroup waitingTasks, NodeRejections rejected) {
         String why = noSuitableNode(rejected);
         if (why.equals(waitingTasks.explained)) {
@@ -796,7 +795,7 @@ public final class Scheduler implements Loop {
                 return false;
             }
             Task current = transaction.state().tasks().get(task.getId());
-            // Those that got a node a moment ago are still in the list.
+            // Tasks that were just assigned are still in the list.
             if (current != null && current.getNodeId().isEmpty()) {
                 explain(transaction, now, current, why);
             }

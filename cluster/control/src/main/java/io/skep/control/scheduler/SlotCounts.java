@@ -26,7 +26,7 @@ final class SlotCounts {
         Arrays.fill(slots, FREE);
     }
 
-    /** Returns how many slots have another number than 0. */
+    /** Returns the number of slots with a non-zero count. */
     int size() {
         return size;
     }
@@ -87,7 +87,7 @@ final class SlotCounts {
         return at + 1 & slots.length - 1;
     }
 
-    /** Empties a place, and moves those up that were pushed on by the one in it. */
+    /** Removes an entry, and shifts back the entries that linear probing had displaced past it. */
     private void remove(int place) {
         int hole = place;
         for (int at = next(hole); slots[at] != FREE; at = next(at)) {

@@ -42,9 +42,9 @@ final class TaskFailureHistory {
     private final Set<NodeFailures> oldestFirst = new LinkedHashSet<>();
 
     /**
-     * Takes note that a task failed.
+     * Records a task failure.
      *
-     * @param at not before that of the call before
+     * @param at must not be earlier than in the previous call
      */
     void add(Task task, NodeLoad load, Instant at) {
         Revision revision = Revision.of(task);
@@ -58,12 +58,12 @@ final class TaskFailureHistory {
         oldestFirst.add(place);
     }
 
-    /** Returns for how many pairs of a node and a version of a service failures are remembered. */
+    /** Returns the number of pairs of node and service version with recorded failures. */
     int size() {
         return oldestFirst.size();
     }
 
-    /** Forgets what is too old to matter. */
+    /** Removes the entries whose last failure is older than {@link #REMEMBERED_FOR}. */
     void expire(Instant now) {
         Instant since = now.minus(REMEMBERED_FOR);
         Iterator<NodeFailures> iterator = oldestFirst.iterator();

@@ -63,7 +63,7 @@ public final class AnonymousVolumes {
         return words;
     }
 
-    /** Returns a task as its node gets it: with the names of the anonymous volumes that it keeps. */
+    /** Returns the task to send to its node, with names for its kept anonymous volumes. */
     public static Task named(Task task) {
         boolean perNode = task.getSlot() == 0
                 && MountLabels.keepsVolumes(task.getServiceAnnotations().getLabelsMap());

@@ -25,7 +25,7 @@ public final class BackupLabels {
     static final String MODE = "io.skep.backup";
     static final String COMMAND = "io.skep.backup.command";
 
-    /** Where services disagree, the later value applies. */
+    /** If services disagree, the mode that comes later in this list applies. */
     private static final List<String> MODES = List.of("off", "live", "pause", "stop");
 
     private final Map<String, List<Service>> writers = new HashMap<>();
@@ -122,7 +122,7 @@ public final class BackupLabels {
                 || disposableTargets(service.getSpec()).contains(cleanPath(target));
     }
 
-    /** Whether the volume labels of a mount say so. */
+    /** Whether the volume labels of a mount declare that its data needs no backup. */
     public static boolean isDisposable(Mount mount) {
         return NamedMount.label(mount).equals(NamedMount.EPHEMERAL)
                 || value(mount.getVolumeOptions().getLabelsMap()).equals("off");

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides in which tasks a dump command may run. Whoever set the command was allowed to deploy the spec that came with
- * it, but perhaps not the earlier spec that a task still runs, which may have a host mount or a capability.
+ * Decides in which tasks a dump command may run. The user who set the command was allowed to deploy the spec that came
+ * with it, but perhaps not the earlier spec that a task still runs, which may have a host mount or a capability.
  */
 final class DumpTargets {
     private DumpTargets() {}

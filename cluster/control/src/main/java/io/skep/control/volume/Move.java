@@ -19,8 +19,8 @@ import java.util.function.UnaryOperator;
 /**
  * The transitions of one move. Each writes the records of all its volumes in one transaction.
  *
- * <p>The source owns the volumes until {@link #complete}, and its data is only read. Every other way out of an attempt
- * ends the hold, so the tasks start on the source again.
+ * <p>The source owns the volumes until {@link #complete}, and its data is only read. Any other outcome of an attempt
+ * releases the hold, so the tasks start on the source again.
  */
 final class Move {
     static final int ATTEMPTS_MAX = 10;
@@ -35,7 +35,7 @@ final class Move {
         this.move = move;
     }
 
-    /** Returns whether a record is the one that stands for its move. */
+    /** Returns whether a record is the first volume of its move, which represents the whole move. */
     static boolean isFirst(VolumeRecord volume) {
         return volume.getMove().getVolumes(0).getName().equals(volume.getName());
     }

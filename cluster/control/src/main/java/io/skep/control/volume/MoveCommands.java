@@ -57,7 +57,7 @@ public final class MoveCommands {
                     Code.INVALID_ARGUMENT, "the retention must be between 0 and " + RETENTION_MAX.toDays() + " days");
         }
         if (VolumeRecords.isMoving(volume) && volume.getMove().getTargetId().equals(target.getId())) {
-            // Repeating the command follows the same move.
+            // Repeating the command returns the move in progress.
             return volume.getMove().getId();
         }
         String prefix = "cannot move volume " + volume.getName();

@@ -69,7 +69,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         return new NamedMount(AnonymousVolumes.name(service.getName(), slot, mount.getTarget()), true, mount);
     }
 
-    /** Returns false for most tasks without mounts, at little cost. */
+    /** A cheap pre-check, which returns false for most tasks without mounts. */
     static boolean mayHaveAny(Task task) {
         return mayHaveAny(task.getSpec(), task.getServiceAnnotations());
     }

@@ -95,7 +95,10 @@ public final class NewerCopies {
                 diverged ? "its tasks wait for \"skep volume adopt\"" : "that copy is now the current one");
     }
 
-    /** Comes before the node's copy is recorded, which a failing move would delete as its own. */
+    /**
+     * Fails any active move or job. Call it before recording the node's copy, which a failing move would delete as its
+     * own.
+     */
     private VolumeRecord withoutOperations(VolumeRecord volume) {
         String reason = "node " + DisplayFormat.name(node) + " has a newer copy";
         if (VolumeRecords.isMoving(volume)) {

@@ -23,7 +23,7 @@ public final class RestoredVolumes {
     private RestoredVolumes() {}
 
     /**
-     * Returns a record of a backup as the restored cluster starts with it.
+     * Converts a record from a backup into its initial form in the restored cluster.
      *
      * @param lost an upper bound of how long the cluster ran after the backup
      */
@@ -37,7 +37,8 @@ public final class RestoredVolumes {
             idle.getRestoredBuilder()
                     .setInBackup(known)
                     .setNewest(known)
-                    // A generation takes longer than a second, so no number ever stands for two different copies.
+                    // A generation lasts longer than a second, so this skips every number that the lost cluster could
+                    // have used.
                     .setNext(nextGeneration(volume) + lost.toSeconds())
                     .clearUsed();
         }

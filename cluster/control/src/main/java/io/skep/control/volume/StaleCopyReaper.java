@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the copies that moves left behind deleted when their retention ends. It waits while the volume's owner is not
- * ready, because the copy may then be the only data that is left.
+ * Marks the copies that moves left behind for deletion when their retention expires. It waits while the volume's owner
+ * is not ready, because the copy may then be the only data that is left.
  */
 public final class StaleCopyReaper implements Loop {
     private static final Duration RETRY_DELAY = Duration.ofHours(1);

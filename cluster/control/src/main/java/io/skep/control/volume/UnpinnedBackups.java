@@ -16,7 +16,7 @@ public final class UnpinnedBackups {
 
     private UnpinnedBackups() {}
 
-    /** Notes a volume whose record is being removed. At the limit, the oldest name is forgotten. */
+    /** Records the name of a volume whose record is being removed. At the limit, the oldest name is dropped. */
     static void add(Transaction transaction, VolumeRecord volume) {
         Cluster cluster = transaction.state().cluster();
         if (cluster == null

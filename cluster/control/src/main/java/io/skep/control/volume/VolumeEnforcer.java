@@ -83,7 +83,7 @@ public final class VolumeEnforcer implements Loop {
         }
     }
 
-    /** Only the node can tell that a volume which is not pinned, or a bind source, allows one writer. */
+    /** Only the node can detect that an unpinned volume or a bind source allows just one writer. */
     private static boolean awaitsPredecessor(Task task) {
         return task.getStatus().getState() == TaskState.STARTING
                 && task.getStatus().getErr().endsWith(VolumeWriters.AWAITS_PREDECESSOR);

@@ -86,7 +86,7 @@ public final class VolumeJobSupervisor implements Loop {
                                     : "its tasks were stopped for the limit of ")
                             + DisplayFormat.duration(limit));
         } else if (job.getPhase() == Phase.STOPPING && haveStopped(state, volume)) {
-            // The time stays, because the limit covers both phases.
+            // Keep the start time, because the limit covers both phases.
             transaction.put(
                     Kind.VOLUME,
                     volume.toBuilder()

@@ -90,7 +90,7 @@ public final class VolumeJobs {
         Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
         VolumeRecord volume = state.volumes().get(request.getVolume());
         if (volume == null) {
-            // Their tasks have no claims, so a hold would not stop them.
+            // The tasks of a volume without a record have no claims, so a hold would not stop them.
             VolumeRecords.requireUnused(state, request.getVolume());
             volume = VolumeRecord.newBuilder()
                     .setName(request.getVolume())

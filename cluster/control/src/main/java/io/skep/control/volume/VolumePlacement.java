@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where a pending task's volumes let it run, and words the reasons that {@code docker service ps} shows.
+ * Selects the nodes for a pending task by its volumes, and builds the reasons that {@code docker service ps} shows.
  *
  * <p>A task follows the record of every volume that it mounts, whatever its own labels, mode and replica count.
  */
@@ -105,7 +105,7 @@ public final class VolumePlacement {
                 && volumes.stream().anyMatch(TaskStates::keepsTasksDespiteDrain);
     }
 
-    /** Returns why the volumes keep the task pending, whatever the scheduler's filters say, or null. */
+    /** Returns why the volumes keep the task pending regardless of the scheduler's filters, or null. */
     public @Nullable VolumeObstacle obstacle() {
         for (VolumeRecord volume : volumes) {
             VolumeObstacle obstacle = obstacle(volume);

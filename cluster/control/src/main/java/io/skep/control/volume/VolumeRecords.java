@@ -134,7 +134,7 @@ public final class VolumeRecords {
     public static boolean isCurrent(VolumeRecord volume, Task task) {
         VolumeClaim claim = claim(task, volume.getName());
         if (claim != null && !claim.getWriter() && SharedVolumeRules.isShared(volume)) {
-            // Readers run on any node, through any number of writers.
+            // Readers can run on any node, and stay current when the writer changes.
             return claim.getUid().equals(volume.getUid());
         }
         return claim != null

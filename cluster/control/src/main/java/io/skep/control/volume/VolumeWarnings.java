@@ -14,13 +14,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Words the warnings about a service's volumes that its creation or update returns. */
+/** Builds the volume warnings in the response to a service's creation or update. */
 public final class VolumeWarnings {
     private static final int WARNINGS_MAX = 10;
 
     private VolumeWarnings() {}
 
-    /** Returns the warnings for a service, given the state that its command left. */
+    /** Returns the warnings for a service, given the state after its command. */
     public static List<String> of(ClusterState state, Service service) {
         Set<String> warnings = new LinkedHashSet<>();
         for (NamedMount mount : VolumeRecords.mounts(state, service)) {

@@ -66,7 +66,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * cannot reach them or a host. The checks are independent of the policy code under test.
  */
 class AccessPropertiesTest {
-    /** It is in all that is not the operator's, and so must be in nothing that the operator sees. */
+    /** Occurs in every object outside the operator's scope, so it must not occur in the operator's view. */
     private static final String MARK = "bank";
 
     private static final int STEPS = 500;
@@ -118,7 +118,7 @@ class AccessPropertiesTest {
                     Kind.TASK,
                     task("t-" + stack, service.build(), 1).setNodeId("node").build());
         }
-        // An administrator gave a service of the operator's stack more than the operator may.
+        // An administrator gave a service in the operator's stack settings that the operator may not use.
         Service.Builder trusted = ControlFixtures.service("shop_agent", 1).setId("v-agent");
         trusted.getSpecBuilder().setAnnotations(in("shop", "shop_agent"));
         trusted.setPreviousSpec(trusted.getSpec());
@@ -165,7 +165,7 @@ class AccessPropertiesTest {
                 assertNothingOfOthersIsSeen();
             }
         }
-        // Else the walk would say nothing.
+        // The walk proves nothing unless enough commands were accepted.
         assertThat(done).isGreaterThan(STEPS / 50);
     }
 
@@ -319,7 +319,7 @@ class AccessPropertiesTest {
         return spec.build();
     }
 
-    /** Returns all that is not of the stack shop, without what the leader itself writes into it. */
+    /** Returns the objects outside the stack shop, without the fields that the leader itself writes. */
     private static Map<String, Message> others(ClusterState state) {
         Map<String, Message> others = new TreeMap<>();
         state.services().values().stream()

@@ -65,7 +65,7 @@ class CallerPermissionsTest {
         assertThat(rights(ANNA, rule("group:anna", Role.VIEWER)).highestRole()).isEqualTo(Role.NONE);
         ApiCaller sly = ApiCaller.newBuilder().setName("group:shop").build();
         assertThat(rights(sly, rule("group:shop", Role.VIEWER)).highestRole()).isEqualTo(Role.NONE);
-        // Who has no name is not who a rule without subject would be for.
+        // A rule with an empty subject does not match an anonymous caller.
         assertThat(rights(ApiCaller.getDefaultInstance(), rule("", Role.ADMIN)).highestRole())
                 .isEqualTo(Role.NONE);
     }
@@ -116,7 +116,7 @@ class CallerPermissionsTest {
         assertThat(CallerPermissions.matches("\\E.*", "shop")).isFalse();
     }
 
-    /** Whoever adds a field has to say here whether an operator may use it. */
+    /** Fails for a new spec field until it is either allowed for operators or listed here as denied. */
     @Test
     void everySpecFieldIsKnownOrDenied() {
         Set<String> refused = new TreeSet<>();

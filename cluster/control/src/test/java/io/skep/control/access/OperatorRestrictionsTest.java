@@ -56,7 +56,7 @@ class OperatorRestrictionsTest {
         return spec;
     }
 
-    /** Returns why a service is refused, or null. */
+    /** Returns why a service is denied, or null. */
     private @Nullable String refusal(Consumer<ServiceSpec.Builder> asked) {
         ServiceSpec.Builder spec = spec("shop_web");
         asked.accept(spec);
@@ -101,7 +101,7 @@ class OperatorRestrictionsTest {
                 .setLogDriver(Driver.newBuilder().setName(driver).putOptions(option, "1")));
     }
 
-    /** It may be one that sends logs elsewhere, and then the option would say where. */
+    /** The default driver may be a remote one, whose destination the option would set. */
     @Test
     void deniesDestinationOptionsForDefaultLogDriver() {
         assertThat(refusalOfLogOption("", "max-size")).isNull();
@@ -109,7 +109,7 @@ class OperatorRestrictionsTest {
         assertThat(refusalOfLogOption("", "syslog-address")).contains("it sets the log option syslog-address");
     }
 
-    /** Clients of earlier versions name networks beside the task, so nothing in the task tells of them. */
+    /** Older clients list networks in the service spec, so the task spec does not mention them. */
     @Test
     void deniesExecInTaskOnForeignNetwork() {
         Service service = ControlFixtures.service("shop_agent", 1)

@@ -172,7 +172,7 @@ public class AllocatorPropertiesTest {
         return changed.build();
     }
 
-    /** Fails if an address, a port, a subnet or a VXLAN number has two owners, or is held in a network that is gone. */
+    /** Fails if an address, port, subnet or VXLAN ID has two owners, or is allocated in a removed network. */
     public static void check(ClusterState state) {
         checkNetworks(state);
         Map<String, String> owners = new HashMap<>();
@@ -198,7 +198,7 @@ public class AllocatorPropertiesTest {
         }
         for (Task task : state.tasks().values()) {
             if (task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
-                // What is about to stop holds no network back from being removed.
+                // A task that is being shut down does not block the removal of its networks.
                 List<NetworkAttachment> held = task.getNetworksList().stream()
                         .filter(attachment -> TaskStates.isDesired(task)
                                 || state.networks().get(attachment.getNetwork().getId()) != null)

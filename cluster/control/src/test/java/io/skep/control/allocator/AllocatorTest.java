@@ -273,7 +273,7 @@ class AllocatorTest {
         assertThat(served.getNetworks(0).getAddressesList()).containsExactly("172.20.0.2/30");
     }
 
-    /** Until its last container has stopped, a node has the tunnels of a network that is removed. */
+    /** A node keeps the VXLAN interfaces of a removed network until its last container has stopped. */
     @Test
     void newLeaderDoesNotReuseVniOfRemovedNetwork() {
         put(network("back"));

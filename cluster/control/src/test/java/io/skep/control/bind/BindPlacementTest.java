@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class BindPlacementTest {
     private final TestCluster cluster = new TestCluster(1, node("a"), node("b"), node("c"));
 
-    /** What the hosts have, as {@code NODE:PATH}. */
+    /** The paths that exist on the hosts, as {@code NODE:PATH}. */
     private final Set<String> disks = new HashSet<>();
 
     private static Node node(String id) {
@@ -78,7 +78,7 @@ final class BindPlacementTest {
                 .getId();
     }
 
-    /** Lets the nodes work for some seconds. They reject a task as Docker does. */
+    /** Runs the agents for some seconds. Like Docker, they reject a task whose bind source is missing. */
     private void pass(int seconds) {
         for (int i = 0; i < seconds * 5; i++) {
             cluster.tasks(task -> task.getStatus().getState() == TaskState.PREPARING)

@@ -44,7 +44,7 @@ class RegistryExpiryTest {
                                 .setPort(5000)
                                 .setKeepDays(keepDays))
                         .build());
-        // 1 lost its tag, 2 is an index with 3, 4 says something of 3, 5 is what a service runs without a tag.
+        // 1 lost its tag, 2 is an index that lists 3, 4 is a referrer of 3, and a service runs 5 by digest.
         transaction.put(Kind.REGISTRY_IMAGE, image("app@" + digest(1), 1).build());
         transaction.put(
                 Kind.REGISTRY_IMAGE,

@@ -69,7 +69,7 @@ class AccessCommandsTest {
                         .setCaller(ROOT),
                 Code.FAILED_PRECONDITION,
                 "you are using this certificate");
-        // The socket of a manager is always open to its root.
+        // Root on a manager always has access through the local socket.
         leader.run(change(UpdateAccess.newBuilder().setRevoke("root")));
         assertRefused(enable(false).setCaller(ROOT), Code.PERMISSION_DENIED, "it requires the admin role");
         leader.run(enable(false));

@@ -44,7 +44,7 @@ class FeatureGateTest {
         return new Member(id, id + ":2377", true, leads, true);
     }
 
-    /** Returns a node as the release of that level describes itself. */
+    /** Returns a node with the description that a release of this feature level reports. */
     private static Node node(String id, int level, NodeRole role) {
         Node.Builder node = ControlFixtures.node(id).setRole(role);
         node.getSpecBuilder().setDesiredRole(role);

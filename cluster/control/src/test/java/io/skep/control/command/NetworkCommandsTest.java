@@ -136,7 +136,7 @@ class NetworkCommandsTest {
                 withConfig("x", config -> config.setSubnet("10.0.0.128/25")),
                 Code.FAILED_PRECONDITION,
                 "ipam configuration: subnet 10.0.0.128/25 overlaps with 10.0.0.0/24 of network ingress");
-        // A pool counts its addresses from the first one, and this range begins too far away to be counted.
+        // A pool stores addresses as offsets in the subnet, and this range starts beyond the largest offset.
         assertRefused(
                 withConfig("x", config -> config.setSubnet("fd00::/16").setRange("fd00:8000::/64")),
                 Code.INVALID_ARGUMENT,

@@ -206,7 +206,7 @@ class NodeCommandsTest {
         Member there = new Member("s1", "10.0.0.2:2377", true, false, true);
         leader.members = List.of(leader.members.getFirst(), there);
         leader.run(withRole("m1", NodeRole.WORKER));
-        // It is taken out only later, and is no help until then.
+        // The demoted manager leaves Raft only later, but already does not count.
         assertRefused(
                 withRole("s1", NodeRole.WORKER),
                 Code.FAILED_PRECONDITION,

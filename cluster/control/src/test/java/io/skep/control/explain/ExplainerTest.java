@@ -272,7 +272,7 @@ class ExplainerTest {
                 .findFirst()
                 .orElseThrow();
 
-        // One node is full, two lack the label: what docker service ps shows is the short form of the same.
+        // One node is full and two lack the label. docker service ps shows the same reasons in short form.
         assertThat(waiting.getStatus().getErr())
                 .isEqualTo("no suitable node (scheduling constraints not satisfied on 2 nodes; max replicas per node"
                         + " limit exceed)");

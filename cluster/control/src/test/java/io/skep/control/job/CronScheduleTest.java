@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CronScheduleTest {
-    /** Changes at midnight, by half an hour, by two hours, by a whole day (Apia in 2011), and in Ramadan. */
+    /**
+     * Zones whose offset changes at midnight, by half an hour, by two hours, by a whole day (Apia in 2011), and in
+     * Ramadan.
+     */
     private static final List<String> ZONES = List.of(
             "Europe/Berlin",
             "America/New_York",

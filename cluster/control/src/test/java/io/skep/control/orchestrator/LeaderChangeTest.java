@@ -65,7 +65,7 @@ class LeaderChangeTest {
         cluster.setImage(WEB, "nginx:2");
         cluster.advance(Duration.ofSeconds(30));
         rollBack();
-        // The other slot never comes up, so the rollback goes on.
+        // The other slot's task never starts, so the rollback stays in progress.
         for (int i = 0; i < 2; i++) {
             cluster.advanceWithoutAgents(Duration.ofMinutes(1));
             cluster.report(wantedInFirstSlot().getFirst().getId(), TaskState.FAILED);

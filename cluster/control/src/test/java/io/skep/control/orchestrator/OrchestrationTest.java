@@ -218,7 +218,7 @@ class OrchestrationTest {
         cluster.assertRunning("small-id", 3);
     }
 
-    /** Another wish, and another leader, in the middle of it. */
+    /** Both the replica count and the leader change while the service is scaling. */
     @Test
     void interruptedScalingReachesLatestReplicaCount() {
         int part = ControlLoop.CHANGES_PER_LOOP_MAX;

@@ -476,7 +476,7 @@ class OrchestrationWalkTest {
                     .isLessThanOrEqualTo(node.getDescription().getResources().getNanoCpus());
         }
 
-        /** Makes all nodes and images good again, and waits. */
+        /** Makes all nodes available and all images work again, and waits for convergence. */
         private void calmDown() {
             note("calm");
             for (String node : nodes()) {
@@ -557,7 +557,7 @@ class OrchestrationWalkTest {
             }
         }
 
-        /** What is kept beyond the limit fills its slot, is work done, or belongs to a slot that still waits. */
+        /** A task beyond the history limit must occupy its slot, be a job's completion, or belong to a waiting slot. */
         private void checkHistory(Service service) {
             long attempts = service.getSpec().getTask().getRestart().getMaxAttempts();
             long limit = attempts > 0 ? attempts + 1 : historyLimit;

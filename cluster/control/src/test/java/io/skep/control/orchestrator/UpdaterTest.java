@@ -379,7 +379,7 @@ class UpdaterTest {
             transaction.put(Kind.CLUSTER, changed.build());
         });
         start(5, config().setParallelism(2));
-        // No node is as large as that, so the new tasks wait.
+        // No node has that many CPUs, so the new tasks stay pending.
         cluster.update(
                 "web-id",
                 spec -> spec.getTaskBuilder()

@@ -64,7 +64,7 @@ final class ReferenceNodeFilters {
         this.logPlugin = logDriver.isEmpty() || logDriver.equals("none") ? null : new Plugin("Log", logDriver);
     }
 
-    /** Returns whether the node can take the task; if not, counts it under the first reason against it. */
+    /** Returns whether the node can run the task; if not, counts it under the first filter that it fails. */
     boolean accept(ReferenceNodeLoad load) {
         NodeFilter reason = rejection(load);
         if (reason != null) {
@@ -102,7 +102,7 @@ final class ReferenceNodeFilters {
         return hasClusterVolumes ? NodeFilter.VOLUMES : null;
     }
 
-    /** Returns whether the engine has the plugins; one that does not describe itself is believed to have them. */
+    /** Returns whether the engine has the plugins. A node without an engine description is assumed to have them. */
     private boolean hasPlugins(Node node) {
         if ((plugins.isEmpty() && logPlugin == null) || !node.getDescription().hasEngine()) {
             return true;
@@ -129,7 +129,7 @@ final class ReferenceNodeFilters {
         return false;
     }
 
-    /** Returns why nodes were turned down, the most frequent reason first; empty when none was. */
+    /** Returns the rejection reasons, most frequent first; empty if no node was rejected. */
     String explanation() {
         StringBuilder text = new StringBuilder();
         rejections.entrySet().stream()

@@ -138,7 +138,7 @@ final class ReferenceNodeLoad {
         return free[0];
     }
 
-    /** Returns whether what is left of the node covers the reservation. */
+    /** Returns whether the node's free resources cover the reservation. */
     boolean hasResources(Resources reserved) {
         Resources all = all();
         if (reserved.getNanoCpus() > all.getNanoCpus() - nanoCpus
@@ -203,7 +203,7 @@ final class ReferenceNodeLoad {
                 : node.getDescription().getResources();
     }
 
-    /** Takes note that a task failed here. */
+    /** Records a task failure on this node. */
     void fail(Task task, Instant at) {
         Deque<Instant> times = failures.computeIfAbsent(revision(task), key -> new ArrayDeque<>());
         times.addLast(at);
@@ -212,7 +212,7 @@ final class ReferenceNodeLoad {
         }
     }
 
-    /** Returns how often tasks of the same version of the service failed here of late. */
+    /** Returns the number of recent failures of the task's service version on this node. */
     int recentFailures(Task task, Instant now) {
         if (failures.isEmpty()) {
             return 0;

@@ -49,7 +49,7 @@ final class ReferencePlacementTree {
         this.root = new Branch(bestFirst);
     }
 
-    /** Counts the tasks of a node for its branches and, if it can take more, offers it. */
+    /** Adds a node's tasks to the counts of its branches, and makes it a candidate if {@code offered} is set. */
     void add(ReferenceNodeLoad load, Node node, boolean offered) {
         int tasks = load.active(serviceId);
         Branch branch = root;
@@ -65,7 +65,7 @@ final class ReferencePlacementTree {
     }
 
     /**
-     * Takes out the node for the next task, or null if there is none left. It is offered again by {@link #offerAgain}.
+     * Removes and returns the best node for the next task, or null if none is left. {@link #offerAgain} puts it back.
      */
     @Nullable
     ReferenceNodeLoad take() {
@@ -98,7 +98,7 @@ final class ReferencePlacementTree {
         return null;
     }
 
-    /** Offers a node again that was taken. */
+    /** Puts a picked node back. */
     void offerAgain(ReferenceNodeLoad load, Node node) {
         Branch branch = root;
         for (String level : levels) {

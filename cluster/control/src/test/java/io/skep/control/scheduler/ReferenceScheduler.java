@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 final class ReferenceScheduler implements Loop {
     static final int RETRY_DELAY_MILLIS = 50;
     static final int WRITES_PER_STEP_MAX = 2000;
-    /** From this many recent failures of a version of a service on, a node is the last choice for it. */
+    /** A node with at least this many recent failures of a service version is ranked last for it. */
     static final int FAILURES_MAX = 5;
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(RETRY_DELAY_MILLIS);
@@ -56,7 +56,7 @@ final class ReferenceScheduler implements Loop {
     }
 
     private final Map<String, ReferenceNodeLoad> loads = new LinkedHashMap<>();
-    /** Tasks that take something from a node, as they were when they were counted. */
+    /** The tasks that use node resources, as they were when they were counted. */
     private final Map<String, Task> counted = new HashMap<>();
 
     private final Map<Group, Set<String>> waiting = new LinkedHashMap<>();
@@ -128,7 +128,7 @@ final class ReferenceScheduler implements Loop {
                 .build();
     }
 
-    /** Takes note of a task as it is now. */
+    /** Updates the node loads and the sets of pending tasks after a task change. */
     private void take(@Nullable Task before, Task task) {
         count(task);
         String id = task.getId();
@@ -259,7 +259,7 @@ final class ReferenceScheduler implements Loop {
         return retryAt;
     }
 
-    /** Ends a task that was given up before any node knew of it: nobody else would. */
+    /** Sets the final status of a task that was shut down before its assignment, because no agent will report one. */
     private void endNeverStarted(Transaction transaction, Instant now, String taskId) {
         Task task = transaction.state().tasks().get(taskId);
         if (task != null

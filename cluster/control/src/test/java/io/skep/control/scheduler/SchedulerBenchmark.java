@@ -293,7 +293,7 @@ public class SchedulerBenchmark {
     /**
      * Runs the benchmark and prints a table.
      *
-     * @param arguments options of JMH; with {@code -p algorithm=PLAIN,SCHEDULER} also the ratio of the two is printed
+     * @param arguments JMH options; {@code -p algorithm=PLAIN,SCHEDULER} also prints the ratio of the two
      */
     public static void main(String[] arguments) throws RunnerException, CommandLineOptionException {
         ChainedOptionsBuilder options = new OptionsBuilder()

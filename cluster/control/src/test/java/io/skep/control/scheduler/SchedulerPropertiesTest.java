@@ -92,7 +92,7 @@ class SchedulerPropertiesTest {
             this.ids = ControlFixtures.ids(seed);
         }
 
-        /** Lets both decide on the changes, and compares. */
+        /** Runs both schedulers on the changes, and compares their decisions. */
         void settle() {
             for (int i = 0; i < ACTS_MAX; i++) {
                 int heard = transaction.events().size();
@@ -230,7 +230,7 @@ class SchedulerPropertiesTest {
             transaction.put(Kind.NODE, changed.build());
         }
 
-        /** Removes all there is; then nothing may stay behind. */
+        /** Removes all tasks and nodes, and checks that the scheduler retains no entries. */
         void removeAll() {
             for (Task task : List.copyOf(transaction.state().tasks().values())) {
                 transaction.remove(Kind.TASK, task.getId());
@@ -376,7 +376,7 @@ class SchedulerPropertiesTest {
                                     .setStatus(ControlFixtures.status(end, now))
                                     .build());
                     if (end == TaskState.FAILED) {
-                        // Where it failed is to be tried again, often enough to be given up.
+                        // Replace the failed task, so that a node can fail often enough to be ranked last.
                         transaction.put(
                                 Kind.TASK,
                                 task.toBuilder()

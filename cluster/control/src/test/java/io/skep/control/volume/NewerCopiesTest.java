@@ -65,7 +65,7 @@ final class NewerCopiesTest {
         cluster.changeLeader();
     }
 
-    /** The task of the backup has ended in the lost cluster. */
+    /** The task that was running at the time of the backup has terminated since. */
     private void restoreStateAndLoseTheTask() {
         restoreState();
         cluster.report(cluster.running(DB).getFirst().getId(), TaskState.FAILED);
@@ -176,7 +176,7 @@ final class NewerCopiesTest {
         assertThat(VolumeRecords.hasStaleCopy(volume(), "c")).isTrue();
     }
 
-    /** One of them is what a failed move has left. */
+    /** A failed move left one of the two copies behind. */
     @Test
     void twoCopiesOfTheNewestGenerationNeedAChoice() {
         restoreStateAndLoseTheTask();

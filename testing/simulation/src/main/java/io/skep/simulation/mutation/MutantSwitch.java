@@ -13,10 +13,10 @@ public final class MutantSwitch {
     private MutantSwitch() {}
 
     /**
-     * Begins a run.
+     * Starts a run.
      *
-     * @param stepsMax after how many places the run counts as an endless loop
-     * @return how often each mutant is reached from now on
+     * @param stepsMax the number of mutation point hits after which the run counts as an infinite loop
+     * @return the live hit counters, one per mutant
      */
     static int[] begin(int mutants, int mutant, long stepsMax) {
         active = mutant;
@@ -25,7 +25,7 @@ public final class MutantSwitch {
         return reached;
     }
 
-    /** Returns whether a statement runs: its mutant leaves it out. */
+    /** Returns whether to execute a statement, which is skipped if its mutant is active. */
     public static boolean runs(int mutant) {
         if (--stepsLeft < 0) {
             throw new AssertionError("infinite loop");

@@ -34,9 +34,9 @@ import java.util.stream.Stream;
 /**
  * Mutation testing of {@code store}, {@code control}, {@code manager} and {@code agent} against the simulation.
  *
- * <p>A JVM of its own runs the classes of the {@link Mutator}. It first runs seeds without a mutant, to learn which of
- * them reach which. Then it draws a sample of the mutants that are reached, and tries each with the seeds that reach it
- * most often, until a rule is broken.
+ * <p>A separate JVM runs the classes from the {@link Mutator}. It first runs seeds without a mutant, to find which
+ * seeds reach which mutants. Then it samples the reached mutants, and tries each with the seeds that reach it most
+ * often, until an invariant is violated.
  */
 public final class MutationTesting {
     /** One class of each module that is mutated. */
@@ -45,7 +45,7 @@ public final class MutationTesting {
 
     private static final String LIST = "mutants.txt";
 
-    /** How many times the steps of the unmutated run a mutant may take. */
+    /** A mutant's step limit, as a multiple of the steps of the unmutated run. */
     private static final int STEPS_FACTOR = 30;
 
     /**
@@ -59,7 +59,7 @@ public final class MutationTesting {
      */
     public record Settings(int sample, long start, int seeds, int tries, String only) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // Never compared, and tens of thousands of counts for each seed.
+    @SuppressWarnings("ArrayRecordComponent") // Never compared; holds tens of thousands of counts per seed.
     private record Baseline(Plan plan, long fingerprint, int[] reached, long steps) {}
 
     private final PrintStream out;
@@ -127,7 +127,7 @@ public final class MutationTesting {
         }
     }
 
-    /** The JVM with the mutated classes. */
+    /** The entry point of the JVM with the mutated classes. */
     public static void main(String[] arguments) throws IOException {
         Settings settings = new Settings(
                 Integer.parseInt(arguments[1]),
@@ -163,7 +163,7 @@ public final class MutationTesting {
         verdicts.forEach((verdict, count) -> out.printf(Locale.ROOT, "%5d %s%n", count, verdict));
     }
 
-    /** Returns the mutants that some seed reaches, in a random order, and prints how many these are of each module. */
+    /** Returns the mutants that some seed reaches, in random order, and prints their number per module. */
     private List<Integer> draw() {
         Pattern only = Pattern.compile(settings.only());
         List<Integer> reached = new ArrayList<>();

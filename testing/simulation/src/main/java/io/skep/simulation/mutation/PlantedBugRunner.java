@@ -26,7 +26,7 @@ import javax.tools.ToolProvider;
  * JVM.
  */
 public final class PlantedBugRunner {
-    /** What one core runs in less than a minute. */
+    /** One core runs this many seeds in less than a minute. */
     private static final int SEEDS_MAX = 150;
 
     private static final String STARTS = "BROKEN: ";
@@ -98,7 +98,7 @@ public final class PlantedBugRunner {
         return new ProcessBuilder(command);
     }
 
-    /** Runs seeds with a bug until one breaks a rule; returns what the simulation says of it, or "" when none does. */
+    /** Runs seeds with a bug until one violates an invariant; returns that line of output, or "" if none does. */
     String find(PlantedBug bug) throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory("skep-planted");
         try {
@@ -111,7 +111,7 @@ public final class PlantedBugRunner {
                             List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            // Read to the end, because the process needs the folder until it exits.
+            // Read to the end, because the process needs the directory until it exits.
             List<String> lines = process.inputReader(StandardCharsets.UTF_8).readAllLines();
             return lines.stream()
                     .filter(line -> line.contains(STARTS))
@@ -122,7 +122,7 @@ public final class PlantedBugRunner {
         }
     }
 
-    /** Returns whether the simulation found the bug for what it is. */
+    /** Returns whether the output reports a violation of the bug's expected invariant. */
     static boolean isFound(PlantedBug bug, String said) {
         return said.contains(STARTS + bug.rule() + ": ");
     }

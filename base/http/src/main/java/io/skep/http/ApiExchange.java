@@ -119,8 +119,8 @@ public final class ApiExchange {
     }
 
     /**
-     * Returns the next part of the response, which the caller releases, or null at its end or that of the connection.
-     * Parts are {@link HttpContent}, and raw {@link ByteBuf}s once the protocol has been switched.
+     * Returns the next part of the response, or null when the response or the connection has ended. The caller releases
+     * it. Parts are {@link HttpContent}, and raw {@link ByteBuf}s after a protocol upgrade.
      */
     public @Nullable Object next() {
         Object part = http.readInbound();

@@ -26,10 +26,10 @@ public interface EngineConnection extends AutoCloseable {
 
     OutputStream output();
 
-    /** Returns whether the peer has not closed it yet, as far as is known. */
+    /** Returns false if the connection is known to be closed. */
     boolean isOpen();
 
-    /** Returns why there is no engine at the other end, once the input has ended without a byte. */
+    /** Returns why the daemon is unreachable, or an empty string. Call it after the input has ended without data. */
     String errorOutput();
 
     /** Runs an exchange, and makes it fail by closing the connection if the timeout expires. */
@@ -52,7 +52,7 @@ public interface EngineConnection extends AutoCloseable {
         }
     }
 
-    /** Ends it at once, also for a thread that reads from it. */
+    /** Closes the connection immediately, which unblocks any reading thread. */
     @Override
     void close();
 }

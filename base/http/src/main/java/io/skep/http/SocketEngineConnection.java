@@ -60,7 +60,7 @@ public final class SocketEngineConnection implements EngineConnection {
         try {
             socket.close();
         } catch (IOException _) {
-            // The socket is released all the same.
+            // The socket is released even if closing fails.
         }
     }
 }

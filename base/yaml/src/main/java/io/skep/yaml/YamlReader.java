@@ -31,15 +31,15 @@ import org.snakeyaml.engine.v2.exceptions.ReaderException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * Reads a YAML file, in UTF-8 or in UTF-16 with a byte order mark. The limits on size and depth count an alias as what
- * it stands for, so a caller may walk the result recursively.
+ * Reads a YAML file, in UTF-8 or in UTF-16 with a byte order mark. The size and depth limits apply after alias
+ * expansion, so a caller may walk the result recursively.
  */
 public final class YamlReader {
     public static final int BYTES_MAX = 1 << 20;
     static final int DEPTH_MAX = 32;
     static final int KEY_LENGTH_MAX = 1024;
 
-    /** Counts one for each value, and the characters of each scalar. */
+    /** The size limit after alias expansion. Each value counts as one, plus the length of a scalar. */
     private static final long EXPANDED_SIZE_MAX = 8L * BYTES_MAX;
 
     private static final String STANDARD_TAGS = "tag:yaml.org,2002:";
@@ -56,7 +56,7 @@ public final class YamlReader {
     private YamlReader(String file, String text, Set<String> tags) {
         this.file = file;
         this.tags = tags;
-        // One buffer for all, or a surrogate pair could be split between two.
+        // Buffer the whole text, because a buffer boundary could split a surrogate pair.
         LoadSettings settings =
                 LoadSettings.builder().setBufferSize(text.length() + 2).build();
         this.events = new Parse(settings).parseString(text).iterator();
@@ -78,9 +78,7 @@ public final class YamlReader {
         return documents.isEmpty() ? new YamlValue.Scalar(new YamlPosition(file, 1), "", true) : documents.getFirst();
     }
 
-    /**
-     * Reads all documents that are not empty, and accepts these tags, such as {@code !reset}, on the values of keys.
-     */
+    /** Reads all non-empty documents. Mapping values may carry the given tags, such as {@code !reset}. */
     public static List<YamlValue> parseAll(String file, byte[] content, Set<String> tags) throws YamlException {
         return parse(file, content, tags, true);
     }
@@ -117,7 +115,7 @@ public final class YamlReader {
         }
     }
 
-    /** Text from a web page often has these in place of spaces, and they look the same. */
+    /** Returns a hint about no-break spaces, which look like spaces and are common in text copied from web pages. */
     private static String noBreakSpace(String text, int errorLine) {
         int line = 1
                 + (int) text.lines()

@@ -24,13 +24,12 @@ public sealed interface YamlValue {
      */
     record Scalar(YamlPosition position, String text, boolean plain) implements YamlValue {}
 
-    /** A list. */
     record Sequence(YamlPosition position, List<YamlValue> items) implements YamlValue {}
 
     /**
-     * A key's own line, and its value.
+     * A mapping entry, with the position of its key.
      *
-     * @param tag the value's tag, if it is one that the caller of the reader allowed; otherwise empty
+     * @param tag the value's tag if the caller allowed it; otherwise empty
      */
     record Member(YamlPosition position, YamlValue value, String tag) {
         public Member(YamlPosition position, YamlValue value) {

@@ -66,7 +66,7 @@ public record PastedStack(
         BindOptions binds = new BindOptions(pinDirectories ? RelativeBinds.VOLUME : RelativeBinds.CONFIG, Set.of());
         try (StackApi api = new StackApi(dialer)) {
             DeployedStack deployed = StackPlanner.deployed(api, project.name());
-            // The file that the editor generates from a stack of docker stack deploy must change nothing.
+            // Redeploying the file exported from a "docker stack deploy" stack must change nothing.
             StackModel stack =
                     deployed.withoutNewMountLabels(StackConverter.convert(project, binds, deployed, diagnostics));
             stack.services().stream()

@@ -32,7 +32,9 @@ final class DataPlanner {
         return "/" + kind.plural() + "/" + ApiRequest.encode(nameOrId);
     }
 
-    /** Makes a changed file's content the current version, or with a dry run compares it. Updates no service. */
+    /**
+     * Rotates a secret or config to the file's content if that changed; a dry run only compares. Updates no service.
+     */
     static JsonView rotate(StackApi api, StackModel.Data data, boolean dryRun) throws IOException {
         Map<String, Object> request = new HashMap<>(content(data));
         request.put("UpdateServices", false);
@@ -53,7 +55,7 @@ final class DataPlanner {
         try {
             api.post("/skep" + path(kind, name) + "/rotate", Map.of("RestoreID", id, "UpdateServices", false));
         } catch (ApiStatusException e) {
-            // An earlier release ignores the ID, and misses the content.
+            // An older manager ignores RestoreID, and rejects the request for its missing data.
             boolean old = String.valueOf(e.getMessage()).contains("data must be larger than 0");
             throw new IOException(
                     "failed to restore " + kind.word() + " " + name + ": "
@@ -62,7 +64,7 @@ final class DataPlanner {
         }
     }
 
-    /** Repeats the request for the current version, now for the services that still use another one. */
+    /** Repeats the rotation request, this time updating the services that still use another version. */
     static void updateOtherServices(
             StackApi api, DataKind kind, String name, Map<String, Object> version, Consumer<String> progress)
             throws IOException {

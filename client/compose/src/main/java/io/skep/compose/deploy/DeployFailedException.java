@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Signals that services of a stack did not come up. The message names those that do not just wait for another. */
+/**
+ * Signals that services of a stack did not come up. The message omits services that are only blocked by a dependency.
+ */
 public final class DeployFailedException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -31,7 +33,7 @@ public final class DeployFailedException extends IOException {
         return failures.stream().filter(failure -> !failure.blocked()).toList();
     }
 
-    /** Returns the message with the status and the last log line of each cause, for a display of one line. */
+    /** Returns the message on one line, with the status and the last log line of each failed service. */
     String withCauses() {
         return getMessage()
                 + causes().stream()

@@ -1,9 +1,9 @@
 package io.skep.compose.deploy;
 
 /**
- * The choices of a deployment that are not in its files.
+ * The deployment options that do not come from the Compose files.
  *
- * @param prune whether to remove the stack's services that the files no longer have
+ * @param prune whether to remove services that are no longer in the files
  */
 public record DeployOptions(boolean prune, Resolve resolve, RegistryLogins logins, ShippingOptions shipping) {
     public DeployOptions(boolean prune, Resolve resolve, RegistryLogins logins) {
@@ -13,7 +13,7 @@ public record DeployOptions(boolean prune, Resolve resolve, RegistryLogins login
     /** When to ask the registry for the digest of a tag. */
     public enum Resolve {
         ALWAYS,
-        /** Only if the file names another image than at the last deployment. */
+        /** Only if the image reference has changed since the last deployment. */
         CHANGED,
         NEVER
     }

@@ -53,7 +53,7 @@ record DeployStages(List<List<ServiceStep>> early, List<ServiceStep> last, Set<S
                     .max()
                     .orElse(0);
             early.computeIfAbsent(stage, _ -> new ArrayList<>()).add(step);
-            // The old task of an updated database would meet the job's condition.
+            // Wait for updated dependencies too, or a database's old task would satisfy the job's condition.
             boolean awaited = migrations.contains(step.name()) || step.change().action() == Action.UPDATE;
             stageOfDependents.put(step.name(), awaited ? stage + 1 : stage);
         }
@@ -61,7 +61,10 @@ record DeployStages(List<List<ServiceStep>> early, List<ServiceStep> last, Set<S
                 early.values().stream().map(DeployStages::companionsFirst).toList(), companionsFirst(last), migrations);
     }
 
-    /** In a new stack there is nothing to protect, and the managers hold the dependents' tasks. */
+    /**
+     * Finds the migration jobs. A new stack has none: no running service needs protection, and the managers hold back
+     * dependent tasks.
+     */
     private static Set<String> migrations(List<ServiceStep> services, Predicate<String> hasCompleted) {
         Map<String, ServiceStep> byName = services.stream().collect(Collectors.toMap(ServiceStep::name, step -> step));
         Set<String> migrations = new HashSet<>();
@@ -101,7 +104,10 @@ record DeployStages(List<List<ServiceStep>> early, List<ServiceStep> last, Set<S
         return conditions;
     }
 
-    /** The scheduler places a service with the constraints of those that share its network, if it knows them. */
+    /**
+     * Orders services before the one whose network namespace they join, so that the scheduler knows their constraints
+     * when it places that service.
+     */
     private static List<ServiceStep> companionsFirst(List<ServiceStep> stage) {
         Map<String, List<ServiceStep>> byMode = stage.stream()
                 .collect(Collectors.groupingBy(

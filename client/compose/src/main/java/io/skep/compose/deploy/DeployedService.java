@@ -45,7 +45,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return byName;
     }
 
-    /** Returns the IDs of the tasks that run or have ended, whose state a later change has not caused. */
+    /** Returns the IDs of running and terminated tasks, whose state cannot be attributed to a later change. */
     static Set<String> settledTasks(Map<String, DeployedService> services) {
         return services.values().stream()
                 .flatMap(service -> service.tasks().stream())
@@ -83,7 +83,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return !spec().text("Labels", "io.skep.schedule").isBlank();
     }
 
-    /** Returns why the service has no task, in a word. */
+    /** Returns the state to display for a service without tasks. */
     String idleState() {
         boolean suspended =
                 mode(spec()).equals("ReplicatedJob") && spec().number("Mode", "ReplicatedJob", "TotalCompletions") == 0;
@@ -94,7 +94,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return isJob() && newestTasks().stream().anyMatch(task -> state(task).equals("running"));
     }
 
-    /** Whether a task serves, or has completed. */
+    /** Whether a task is running or, for a job, has completed. */
     boolean hasWorked() {
         return isJob()
                 ? newestTasks().stream().anyMatch(task -> state(task).equals("complete"))
@@ -127,7 +127,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return List.copyOf(newest.values());
     }
 
-    /** Whether a task failed, and its restart policy gives it no replacement. */
+    /** Whether a task has failed and the restart policy will not replace it. */
     boolean hasGivenUp() {
         JsonView policy = spec().at(SpecEdits.TASK, "RestartPolicy");
         return !isScheduled()

@@ -17,7 +17,7 @@ public final class DiffRedactor {
     private static final Pattern COMMAND = Pattern.compile("Command|Args|Healthcheck\\.Test|Labels\\..*\\.command");
     private static final Pattern FREE_TEXT = Pattern.compile("(Env|Labels|ContainerSpec\\.Labels|LogDriver)\\..*");
 
-    /** A command is split into words and quoted, so only the parts between these characters stay as they are. */
+    /** Commands are split into words and quoted, so only the substrings between these characters appear verbatim. */
     private static final Pattern SEPARATORS = Pattern.compile("[\\s\\p{Cntrl}\"'\\\\]+");
 
     /** A shorter value, such as 1, counts only as a whole word. */

@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides how much of a failed deployment is undone without being asked.
+ * Decides how much of a failed deployment is rolled back automatically.
  *
  * @param now the stack's services after the failure
  */
 record FailedDeployment(RollbackRecord record, List<Failure> failures, Map<String, DeployedService> now) {
-    /** Returns why the deployment has to stay as it is, or the empty string. */
+    /** Returns why the deployment must not be rolled back, or an empty string. */
     String obstacle() {
         Set<String> changed = new HashSet<>();
         record.services().forEach(entry -> changed.add(entry.name()));
@@ -38,7 +38,7 @@ record FailedDeployment(RollbackRecord record, List<Failure> failures, Map<Strin
         return "";
     }
 
-    /** Returns the services whose new image may have upgraded their data, which the old one may not be able to read. */
+    /** Returns the services whose new image may have migrated their data to a format that the old image cannot read. */
     List<String> upgraded() {
         return record.services().stream()
                 .filter(entry -> {
@@ -54,7 +54,7 @@ record FailedDeployment(RollbackRecord record, List<Failure> failures, Map<Strin
                 .toList();
     }
 
-    /** Returns the record without some services, and without the added ones that those need. */
+    /** Returns the record without the kept services and their newly added dependencies. */
     RollbackRecord without(Collection<String> kept) {
         Set<String> needed = new HashSet<>();
         kept.forEach(name -> addDependencies(name, needed));

@@ -63,7 +63,7 @@ final class FileShipper {
         this.diagnostics = diagnostics;
     }
 
-    /** Reads the shipments, unless an earlier call has. */
+    /** Reads the shipments that have not been read yet. */
     void read(Collection<DeployedService> deployed) throws IOException {
         Map<String, Map<String, String>> labels = new HashMap<>();
         deployed.stream()
@@ -89,7 +89,10 @@ final class FileShipper {
         noteSkippedNodes();
     }
 
-    /** A global service counts only the nodes that can run it, so it would look complete. */
+    /**
+     * Warns about nodes that a global service skips. Its task count includes only eligible nodes, so it would look
+     * complete.
+     */
     private void noteSkippedNodes() throws IOException {
         List<StackModel.Service> global = stack.services().stream()
                 .filter(service -> {
@@ -144,7 +147,8 @@ final class FileShipper {
         labels.put(ShippedFiles.TREE, upload(shipment, tree));
         if (!shipment.overwrite().isEmpty()) {
             LocalTree seed = read(shipment, path -> isOverwritten(shipment, path), shipment.mountPoints());
-            // The volume outlives its services, and with them the last counter.
+            // The counter is lost when the services are removed but the volume remains, so the current time is its
+            // minimum.
             long counter = Long.parseLong(labels.getOrDefault(ShippedFiles.OVERWRITE, "0")) + 1;
             labels.put(ShippedFiles.SEED, upload(shipment, seed));
             labels.put(
@@ -167,7 +171,7 @@ final class FileShipper {
                                 || named.startsWith(path + "/"));
     }
 
-    /** Returns whether the cluster has the volume, and notes the files that this deployment leaves different. */
+    /** Returns whether the volume exists, and reports the files that will still differ after this deployment. */
     private boolean hasData(Shipment shipment, Set<String> tracked) throws IOException {
         String path = "/skep/volumes/" + ApiRequest.encode(shipment.volume()) + "/files/compare" + query;
         try {
@@ -264,7 +268,7 @@ final class FileShipper {
         return mounts.isEmpty() ? spec : SpecEdits.with(spec, mounts, TASK, CONTAINER, "Mounts");
     }
 
-    /** Returns a spec whose mounts of shipped files do not tell their version. */
+    /** Returns a spec without the digests and version suffixes of shipped mounts. */
     static JsonView withoutDigests(JsonView spec) {
         List<Object> mounts = new ArrayList<>();
         for (JsonView mount : spec.list(TASK, CONTAINER, "Mounts")) {

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Chooses the digest for the image that a service names. It asks for each image once. */
+/** Resolves the image references of services to digests, with one registry query per image. */
 final class ImageResolver {
     private final StackApi api;
     private final DeployOptions options;
@@ -67,7 +67,7 @@ final class ImageResolver {
         if (options.resolve() == Resolve.NEVER || policy.equals("never")) {
             return Resolve.NEVER;
         }
-        // A registry's image of that name is not what the last deployment built.
+        // Keep the image that the last deployment built: a registry image of the same name is a different one.
         return policy.matches("missing|if_not_present") || service.build() != null
                 ? Resolve.CHANGED
                 : options.resolve();

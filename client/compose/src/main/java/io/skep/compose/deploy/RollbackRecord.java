@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The state of the objects that a deployment changes, from before it, in the order of the changes. */
+/** The previous state of each object that a deployment changes, in the order of the changes. */
 record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
     static final RollbackRecord EMPTY = new RollbackRecord(List.of(), List.of());
 

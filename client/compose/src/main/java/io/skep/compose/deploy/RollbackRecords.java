@@ -19,7 +19,10 @@ import java.util.stream.Collectors;
  * the managers keep the files and the old versions that it names.
  */
 final class RollbackRecords {
-    /** Set until the deployment has succeeded or is undone. The next one then adds to the record. */
+    /**
+     * Set until the deployment has succeeded or is rolled back. While it is set, the next deployment extends the
+     * record.
+     */
     private static final String UNFINISHED = "io.skep.deploy.unfinished";
 
     private static final String KEPT_FILES = "io.skep.files.keep";
@@ -88,7 +91,7 @@ final class RollbackRecords {
         }
     }
 
-    /** Oldest first. There are two if a client was interrupted while it replaced one. */
+    /** Returns the record configs, oldest first. There are two if a client was interrupted while replacing one. */
     private List<JsonView> configs() throws IOException {
         return api.list("configs", stack).stream()
                 .filter(config -> StackRecords.isRecord(name(config))

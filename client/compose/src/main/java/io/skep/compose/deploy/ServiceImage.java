@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The image that a service runs, and the platforms that it has. Without platforms, any node may try it. */
+/** A service's image and its supported platforms. Without platforms, any node is eligible. */
 public record ServiceImage(String reference, List<Map<String, String>> platforms) {
     static ServiceImage of(JsonView spec) {
         return new ServiceImage(
@@ -18,7 +18,7 @@ public record ServiceImage(String reference, List<Map<String, String>> platforms
                         .toList());
     }
 
-    /** Asks the image's registry, through the manager. */
+    /** Resolves the digest and platforms in the image's registry, through the manager. */
     static ServiceImage resolve(StackApi api, String image, String registryAuth) throws IOException {
         JsonView found =
                 api.send(ApiRequest.get("/distribution/" + image + "/json").withRegistryAuth(registryAuth));

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Judges one service of a deployment from successive observations. */
+/** Derives the deployment phase of one service from successive observations. */
 final class ServiceWatch {
     private static final int FAILURES_MAX = 3;
     private static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
@@ -65,12 +65,12 @@ final class ServiceWatch {
         return phase != Phase.FAILED && waiting.find() ? waiting.group(1) : "";
     }
 
-    /** Whether the status names the fix, and the hints for a restarting service would mislead. */
+    /** Whether the status already names the fix, so that the generic restart hints would mislead. */
     boolean isSelfExplanatory() {
         return lacksRestartPolicy;
     }
 
-    /** Tasks may have failed only because another service was not up yet. */
+    /** Resets the failure counts, because tasks may have failed only while another service was not up yet. */
     void forgiveFailures() {
         if (phase == Phase.FAILED && !failuresBySlot.isEmpty() && !lacksRestartPolicy) {
             phase = Phase.STARTING;
@@ -85,7 +85,8 @@ final class ServiceWatch {
     void observe(DeployedService service, Instant now) {
         String restart = service.spec().text(SpecEdits.TASK, "RestartPolicy", "Condition");
         for (JsonView task : service.tasks()) {
-            // A task that is told to stop ends as shut down, but one of an earlier spec may just have exited.
+            // A stopped task has the state "shutdown", not "complete". Ignore outdated tasks, which may just have
+            // exited.
             boolean exited = state(task).equals("complete")
                     && !service.isJob()
                     && !restart.matches("none|on-failure")

@@ -24,7 +24,7 @@ final class SpecEdits {
         return copy;
     }
 
-    /** Adds the IDs of secrets and configs, which a function finds by name. */
+    /** Adds the IDs of secrets and configs, looking up each name with {@code ids}. */
     static Map<String, Object> withIds(Map<String, Object> spec, BiFunction<DataKind, String, String> ids) {
         Map<String, Object> result = spec;
         JsonView container = new JsonView(spec).at(TASK, CONTAINER);
@@ -41,7 +41,7 @@ final class SpecEdits {
         return id.isEmpty() ? result : with(result, id, TASK, CONTAINER, "Privileges", "CredentialSpec", "Config");
     }
 
-    /** Returns a deployed spec with other IDs for its secrets and configs, and otherwise equal to it. */
+    /** Returns a copy of a deployed spec with its secret and config IDs replaced. */
     static Map<String, Object> withReplacedIds(JsonView spec, Map<String, String> ids) {
         Map<String, Object> result = with(spec.fields(), spec.text("Name"), "Name");
         JsonView container = spec.at(TASK, CONTAINER);

@@ -42,7 +42,7 @@ public final class StackApi extends ApiClient {
         return update(path, "", spec, registryAuth);
     }
 
-    /** Retries, because the cluster changes an object's version itself, as when an earlier update progresses. */
+    /** Retries on version conflicts, because the cluster also changes objects, for example during an earlier update. */
     JsonView update(String path, String query, Map<String, ?> spec, String registryAuth) throws IOException {
         for (int attempt = 1; ; attempt++) {
             long version = get(path).number("Version", "Index");

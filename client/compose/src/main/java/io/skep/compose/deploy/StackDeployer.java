@@ -89,7 +89,7 @@ public final class StackDeployer {
                     : record.isEmpty() ? "" : stays(plan.name(), "");
             throw new DeployFailedException("deploy", plan.name(), failures, outcome);
         }
-        // Other stacks may use the new versions too, and get them only now that they have worked.
+        // Update other stacks that share these secrets and configs only now that the new versions are known to work.
         for (DataStep step : plan.data()) {
             StackModel.Data data = step.data();
             if (!data.external() && record.has(data.kind(), data.name())) {
@@ -101,7 +101,7 @@ public final class StackDeployer {
         }
     }
 
-    /** Stores and returns what the plan, and any unfinished deployment before it, changes. */
+    /** Stores and returns the rollback record, which covers this plan and any unfinished deployment before it. */
     private RollbackRecord record(
             StackPlan plan, DeployStages stages, Map<String, DeployedService> before, RollbackRecords records)
             throws IOException {
@@ -184,7 +184,10 @@ public final class StackDeployer {
         return waiting.detach() ? List.of() : waiter.awaitAll();
     }
 
-    /** A pruned service serves until the migration has completed, unless an earlier stage takes its place. */
+    /**
+     * Whether an early stage needs an exclusive resource of a pruned service. Otherwise that service runs until the
+     * migration has completed.
+     */
     private static boolean isInTheWay(DeployedService pruned, DeployStages stages) {
         Set<String> held = exclusiveResources(pruned.spec());
         return stages.early().stream()
@@ -226,7 +229,7 @@ public final class StackDeployer {
                 && changed.stream().map(before::get).anyMatch(service -> service != null && service.hasWorked());
     }
 
-    /** Returns the state of the stack, in words. */
+    /** Rolls back if possible, and describes the resulting state of the stack. */
     private String undo(String stack, RollbackRecord record, List<Failure> failures, Waiting waiting)
             throws InterruptedException {
         try {

@@ -18,7 +18,7 @@ public final class StackListing {
     /** A stack with the counts of its running and desired tasks, neither of which includes jobs. */
     public record Stack(String name, int services, long running, long desired, List<String> ports) {}
 
-    /** A task, or a service that has none, for which the ID is empty. */
+    /** A task, or a placeholder with an empty ID for a service without tasks. */
     public record Task(
             String id,
             String name,
@@ -108,7 +108,7 @@ public final class StackListing {
                 .toList();
     }
 
-    /** Returns the published ports as Docker writes them, with those that are bound to an address. */
+    /** Returns the published ports in Docker's format, including ports bound to an address. */
     static List<String> ports(JsonView service) {
         List<String> ports = new ArrayList<>();
         for (JsonView port : service.list("Endpoint", "Ports")) {

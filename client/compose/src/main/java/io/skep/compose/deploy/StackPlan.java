@@ -23,8 +23,10 @@ public record StackPlan(
     record NetworkStep(StackModel.Network network, StackChange change) {}
 
     /**
+     * The step for a secret or config.
+     *
      * @param id of the current version; empty for a new object
-     * @param adopt whether the file has the content of a rotation by now, which the managers have to note
+     * @param adopt whether the file now matches a rotated version, which the managers must record
      */
     record DataStep(
             StackModel.Data data, String id, boolean rotate, boolean relabel, boolean adopt, StackChange change) {}

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 public final class StackPlanner {
     private static final JsonView NOTHING = JsonView.EMPTY;
 
-    /** Stands for content in the dry run. The sizes are checked already. */
+    /** Placeholder content for the dry run. The real sizes have already been checked. */
     private static final String ONE_BYTE = "AA==";
 
     private final StackApi api;
@@ -57,7 +57,7 @@ public final class StackPlanner {
         this.files = new FileShipper(api, stack, options.shipping(), diagnostics);
     }
 
-    /** Returns what the conversion of a stack's files has to know about the cluster. */
+    /** Reads the cluster state that the conversion of a stack's files depends on. */
     public static DeployedStack deployed(StackApi api, String stack) throws IOException {
         Map<String, JsonView> specs = new HashMap<>();
         for (JsonView service : api.get(
@@ -86,7 +86,7 @@ public final class StackPlanner {
                 : Set.of();
     }
 
-    /** Plans as if each build gave the image that is deployed now. */
+    /** Plans as if each build produced the currently deployed image. */
     public StackPlan planBeforeBuilds() throws IOException {
         return plan(Map.of(), true);
     }
@@ -274,7 +274,7 @@ public final class StackPlanner {
         Map<String, Object> spec = candidate.spec();
         JsonView before = result.at("Service", "PreviousSpec");
         JsonView after = result.at("Service", "Spec");
-        // The names of changed files say more than the digests of their mounts.
+        // Show the names of changed files instead of the digests of their mounts.
         List<Field> changedFiles = files.changes(candidate.service().spec(), current.spec());
         List<Field> fields = new ArrayList<>(
                 changedFiles.isEmpty()
@@ -284,7 +284,7 @@ public final class StackPlanner {
         if (fields.isEmpty() && result.flag("Changed")) {
             fields.add(new Field(candidate.registryAuth().isEmpty() ? "Labels" : "RegistryAuth", "", "new value"));
         }
-        // Any update runs a job again. These labels can wait for its next run.
+        // Any update reruns a job, so defer changes to these labels until its next run.
         if (current.isJob() && !current.isScheduled() && fields.stream().allMatch(StackPlanner::isPassiveLabel)) {
             fields.clear();
         }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /** Removes the services, secrets, configs and networks of a stack. It never removes a volume. */
 public final class StackRemoval {
-    /** No task event reports that a node is down. */
+    /** Polling is needed too, because a node that goes down causes no task event. */
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(3);
 
     private final StackApi api;
@@ -28,9 +28,9 @@ public final class StackRemoval {
     }
 
     /**
-     * Removes as much as it can, and names the volumes that stay.
+     * Removes as many objects as possible, and reports the remaining volumes.
      *
-     * @param timeout how long to wait for the tasks to stop, which hold the networks
+     * @param timeout how long to wait for the tasks to stop and release their networks
      */
     public void remove(String stack, Duration timeout) throws IOException, InterruptedException {
         List<JsonView> services = api.list("services", stack);
@@ -88,7 +88,7 @@ public final class StackRemoval {
         }
     }
 
-    /** A node that is down reports nothing. */
+    /** Ignores tasks on down nodes, which cannot report that a task has stopped. */
     private boolean hasTaskOnReadyNode(String stack) throws IOException {
         Set<String> nodes = new TreeSet<>();
         api.list("tasks", stack).stream()

@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Returns the objects of a {@link RollbackRecord} to their recorded state. It skips those that have it, so it can be
- * repeated. It touches only objects of its stack, whatever the record names.
+ * Restores the objects of a {@link RollbackRecord}. Idempotent: it skips objects that are already in the recorded
+ * state. It changes only objects of its own stack, even if the record names others.
  */
 public final class StackRollback {
     private final StackApi api;
@@ -32,7 +32,7 @@ public final class StackRollback {
         private final Map<String, ServiceWatch> watches = new LinkedHashMap<>();
         private boolean changed;
 
-        /** Returns false if everything had its recorded state. */
+        /** Returns false if all objects were already in the recorded state. */
         public boolean changed() {
             return changed;
         }
@@ -80,7 +80,9 @@ public final class StackRollback {
         return result;
     }
 
-    /** Changes nothing if a dry run of the services fails, or a version is gone. */
+    /**
+     * Restores a record. Changes nothing if the dry run fails, or a recorded secret or config version no longer exists.
+     */
     Result restore(RollbackRecord record) throws IOException {
         Map<String, DeployedService> deployed = DeployedService.list(api, stack);
         // Undoing the changes in reverse frees each port before another service takes it back.
@@ -178,7 +180,7 @@ public final class StackRollback {
         JsonView service = service(deployed, entry);
         Map<String, Object> spec = withCurrentVersions(entry.spec(), service);
         if (spec.equals(service.fields("Spec"))) {
-            // Its own failure action may still be rolling it back.
+            // The service's failure action may still be rolling it back.
             if (service.text("UpdateStatus", "State").equals("rollback_started")) {
                 result.watches.put(entry.name(), new ServiceWatch(false, DeployedService.settledTasks(deployed)));
             }
@@ -199,8 +201,9 @@ public final class StackRollback {
     }
 
     /**
-     * Replaces the recorded versions by the current ones, so that a rotation since is not undone. The managers never
-     * checked the name in a reference, so it counts only for an object that the service is known to be given.
+     * Replaces recorded secret and config versions with the current ones, so that a later rotation is not undone.
+     * Managers do not validate the name in a reference, so it is trusted only for an object that the service is known
+     * to have access to.
      */
     private Map<String, Object> withCurrentVersions(JsonView spec, JsonView service) throws IOException {
         Map<String, String> ids = new HashMap<>();

@@ -102,7 +102,10 @@ public final class StackWaiter {
         return await(watches.keySet());
     }
 
-    /** Returns nothing once the named services are up, or else all watched services that are not. */
+    /**
+     * Waits for the named services. Returns an empty list on success, and otherwise all watched services that are not
+     * up.
+     */
     List<Failure> await(Collection<String> names) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = new PollLoop.OutageLimit(
                 clock,

@@ -24,7 +24,7 @@ final class TreeChanges {
         this.names = names;
     }
 
-    /** @param names turns a path of the tree into that of the project */
+    /** @param names maps a path in the tree to its path in the project */
     static List<Field> between(byte[] deployedIndex, List<Entry> wanted, UnaryOperator<String> names)
             throws IOException {
         TreeChanges changes = new TreeChanges(names);

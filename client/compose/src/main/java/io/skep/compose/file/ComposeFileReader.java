@@ -102,7 +102,7 @@ final class ComposeFileReader {
             case TEXT -> scalar(path, value).text();
             default -> {
                 Scalar scalar = scalar(path, value);
-                // As from a variable that is not set.
+                // Treat an empty value, such as that of an unset variable, as absent.
                 yield scalar.text().isEmpty() ? null : ComposeScalars.convert(key, scalar);
             }
         };
@@ -150,7 +150,7 @@ final class ComposeFileReader {
 
     private void reportUnknown(ComposeKey parent, String path, String name, YamlPosition position)
             throws YamlException {
-        // The search costs as much as reading many values.
+        // The search for a similar key is expensive, so charge it to the budget.
         budget.spend(position, 1000 * name.length());
         String nearest = EditDistance.closest(name.toLowerCase(Locale.ROOT), parent.children.keySet().stream());
         diagnostics.add(Severity.UNSUPPORTED, position, path, "unknown key; did you mean \"" + nearest + "\"?");
@@ -172,7 +172,7 @@ final class ComposeFileReader {
         return member.tag().equals(OVERRIDE) ? node.withEffect(Effect.OVERRIDE) : node;
     }
 
-    /** Resolves the texts that are paths only in some cases. */
+    /** Resolves values that are paths only in some cases, such as the source of a mount. */
     private void resolvePaths(ComposeKey key, Map<String, ComposeNode> members) {
         ComposeNode type = members.get("type");
         if (key.path.equals("services.*.volumes") && type != null && type.text().equals("bind")) {

@@ -17,7 +17,7 @@ final class ComposeKey {
     /** The form of a key's value in a file. */
     enum Type {
         TEXT,
-        /** A text that names a file, relative to the directory of the Compose file. */
+        /** A file path, relative to the directory of the Compose file. */
         PATH,
         CHOICE,
         BOOL,
@@ -27,14 +27,14 @@ final class ComposeKey {
         DURATION,
         /** Permission bits. */
         MODE,
-        /** A list of texts, or a single one. */
+        /** A list of strings, or a single string. */
         TEXTS,
         PATHS,
         /** A command: a later file replaces the list instead of adding to it. */
         WORDS,
         /** A mapping, or a list of {@code NAME=VALUE}. */
         PAIRS,
-        /** Pairs in which a name without a value takes that of the variable. */
+        /** Pairs in which a name without a value inherits the variable of that name. */
         VARIABLES,
         /** Host names with their addresses. */
         HOSTS,
@@ -56,7 +56,7 @@ final class ComposeKey {
 
     static final ComposeKey ROOT = load();
 
-    /** The key of the items of lists of texts, and of the values of pairs. */
+    /** The key shared by all items of string lists and all values of pairs. */
     static final ComposeKey ITEM = new ComposeKey("", "text", Treatment.YES, "");
 
     final String path;

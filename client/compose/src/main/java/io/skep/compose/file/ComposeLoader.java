@@ -117,7 +117,7 @@ public final class ComposeLoader {
 
     private List<ComposeSource> dotEnv(ComposeNode origin, String directory) throws YamlException {
         String path = ProjectPaths.resolve(directory, ".env");
-        // Python projects call their virtual environment that.
+        // In a Python project, .env may be the directory of a virtual environment.
         return files.kind(path).isFile() ? sources(origin, List.of(path)) : List.of();
     }
 
@@ -133,7 +133,7 @@ public final class ComposeLoader {
         return variables;
     }
 
-    /** Reads files, and reports at the key that names them those that cannot be read. */
+    /** Reads files, and reports an unreadable one at the key that references it. */
     private List<ComposeSource> sources(ComposeNode origin, List<String> paths) throws YamlException {
         List<ComposeSource> sources = new ArrayList<>();
         for (String path : paths) {
@@ -178,7 +178,9 @@ public final class ComposeLoader {
         return merged.with("services", merged.get("services").withValue(services));
     }
 
-    /** The default has to wait until the files are merged, or it would override an earlier file's context. */
+    /**
+     * Sets the default build context. This runs after merging, or the default would override an earlier file's context.
+     */
     private static ComposeNode withContext(ComposeNode service, String directory) {
         ComposeNode build = service.get("build");
         return !build.isPresent() || build.get("context").isPresent()
@@ -329,7 +331,10 @@ public final class ComposeLoader {
         return all.isPresent() ? service.with("depends_on", all.withValue(dependencies)) : service;
     }
 
-    /** Like Docker, this keeps the secrets and configs that no service at all uses. */
+    /**
+     * Removes unused top-level objects. Like Docker, it keeps secrets and configs that no service, active or not,
+     * references.
+     */
     private static ComposeNode withoutUnused(
             ComposeNode root, Map<String, ComposeNode> active, Map<String, ComposeNode> inactive) {
         ComposeNode result = root;

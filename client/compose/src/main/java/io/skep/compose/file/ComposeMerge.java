@@ -30,7 +30,7 @@ final class ComposeMerge {
         };
     }
 
-    /** The options of one driver mean nothing to another. */
+    /** A new log driver discards the earlier options, which are specific to their driver. */
     private static boolean changesLogDriver(ComposeNode earlier, ComposeNode later) {
         return later.key.path.equals("services.*.logging")
                 && earlier.get("driver").isPresent()
@@ -38,7 +38,7 @@ final class ComposeMerge {
                 && !earlier.get("driver").text().equals(later.get("driver").text());
     }
 
-    /** Replaces each item by the last one for the same thing, such as the same mount point. */
+    /** Keeps the last of several items with the same identity, such as the same mount target. */
     static List<ComposeNode> unique(ComposeKey key, List<ComposeNode> items) {
         Map<String, ComposeNode> unique = new LinkedHashMap<>();
         items.forEach(item -> unique.put(identity(key, item), item));

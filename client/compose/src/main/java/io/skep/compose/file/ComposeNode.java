@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * empty. Sizes are in bytes and durations in nanoseconds.
  */
 public final class ComposeNode {
-    /** What a value does to the one in an earlier file. */
+    /** How a value combines with the value from an earlier file. */
     enum Effect {
         MERGE,
         OVERRIDE,
@@ -41,7 +41,7 @@ public final class ComposeNode {
         this.effect = effect;
     }
 
-    /** Returns the keys that lead here, such as {@code services.web.ports.target}. List indexes are left out. */
+    /** Returns the key path, such as {@code services.web.ports.target}, without list indexes. */
     public String path() {
         return path;
     }
@@ -54,7 +54,7 @@ public final class ComposeNode {
         return value != null;
     }
 
-    /** Whether it has a value other than an empty one or false. */
+    /** Whether the value is present, not empty and not false. */
     public boolean isSet() {
         return switch (value) {
             case null -> false;
@@ -117,7 +117,10 @@ public final class ComposeNode {
         return pairs;
     }
 
-    /** Converts the value to maps, lists and scalars that read back as the same, with each text mapped. */
+    /**
+     * Converts the value to maps, lists and scalars that parse back to the same value. Applies {@code texts} to each
+     * string.
+     */
     public @Nullable Object plain(UnaryOperator<String> texts) {
         return switch (value) {
             case String text -> texts.apply(text);

@@ -77,7 +77,7 @@ final class ComposeScalars {
         return mode;
     }
 
-    /** Returns the text that Docker and Compose make of a scalar: they print an unquoted number or boolean again. */
+    /** Returns a scalar as Docker and Compose read it: they parse and reformat unquoted numbers and booleans. */
     static String asDockerReadsIt(Scalar scalar) {
         String text = scalar.text();
         if (!scalar.plain() || text.length() > NUMBER_LENGTH_MAX || text.startsWith("_")) {

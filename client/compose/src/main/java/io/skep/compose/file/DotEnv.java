@@ -28,7 +28,7 @@ final class DotEnv {
     private int at;
     private int line = 1;
 
-    /** @param outer the variables that win over the file's own when a value refers to one */
+    /** @param outer the variables that take precedence over the file's own during interpolation */
     DotEnv(ComposeSource source, Function<String, @Nullable String> outer, Diagnostics diagnostics, LoadBudget budget)
             throws YamlException {
         this.file = source.name();
@@ -100,7 +100,7 @@ final class DotEnv {
         throw start.error("the value has no closing quote");
     }
 
-    /** Reads the rest of {@code \0NNN}. Like Compose, this drops the zero of any other sequence that starts so. */
+    /** Reads the rest of {@code \0NNN}. Like Compose, drops the zero if no valid octal digits follow. */
     private String octal() {
         at++;
         Matcher digits = OCTAL.matcher(text).region(at, text.length());

@@ -104,7 +104,10 @@ final class Interpolation {
         }
     }
 
-    /** Braces in a default nest. If they do not balance, the last one closes, as in Compose. */
+    /**
+     * Finds the matching brace; braces in a default value nest. If they are unbalanced, uses the last one, as Compose
+     * does.
+     */
     private static int closingBrace(String text, int from) {
         int open = 1;
         for (int at = from; at < text.length(); at++) {
@@ -132,7 +135,7 @@ final class Interpolation {
         return at;
     }
 
-    /** The text is not quoted, because it may be a password. */
+    /** The message omits the text, which may be a password. */
     private static IllegalArgumentException invalid() {
         return new IllegalArgumentException("invalid variable: expected ${NAME}, ${NAME:-DEFAULT}, ${NAME:+OTHER} or"
                 + " ${NAME:?ERROR}; for a literal dollar sign, write $$");

@@ -1,6 +1,6 @@
 package io.skep.compose.file;
 
-/** Reports the keys of a project that a cluster has no use for, or cannot honour whatever their value. */
+/** Reports the keys that have no effect in a cluster, or are unsupported with any value. */
 public final class KeyTreatments {
     private KeyTreatments() {}
 

@@ -45,7 +45,7 @@ public final class LocalProjectFiles implements ProjectFiles {
         }
     }
 
-    /** Windows has no such permission, and calls every file executable. */
+    /** Always false on Windows, which has no execute bit and reports every file as executable. */
     private static boolean isExecutable(Path file) {
         try {
             return Files.getPosixFilePermissions(file).contains(PosixFilePermission.OWNER_EXECUTE);
@@ -63,7 +63,7 @@ public final class LocalProjectFiles implements ProjectFiles {
         }
     }
 
-    /** Windows has no modes. As with Docker Desktop, every file can then be executed. */
+    /** Windows has no file modes, so every file is executable there, as with Docker Desktop. */
     @Override
     public int mode(String path) {
         try {

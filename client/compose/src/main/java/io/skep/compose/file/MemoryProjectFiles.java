@@ -48,7 +48,7 @@ public final class MemoryProjectFiles implements ProjectFiles {
         return path.startsWith("./") ? path.substring(2) : path;
     }
 
-    /** These files are in no directory, so a relative path stays relative. */
+    /** In-memory files have no base directory, so a relative path stays relative. */
     @Override
     public String absolute(String path) {
         return ProjectPaths.resolve(".", path);

@@ -49,7 +49,9 @@ public final class NoteGroups {
                 .collect(Collectors.joining(" "));
     }
 
-    /** Names each note after the first, with the words in which it differs. Only exact repetitions are left out. */
+    /**
+     * Lists the remaining notes by the words in which each differs from the first. Only exact repetitions are omitted.
+     */
     private static String others(List<Diagnostic> notes) {
         Diagnostic first = notes.getFirst();
         String[] pattern = words(first);

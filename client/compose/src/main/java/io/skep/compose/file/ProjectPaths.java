@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.regex.Pattern;
 
-/** Paths in Compose files, which may be those of another operating system than the client's. */
+/** Paths in Compose files, which may use the syntax of a different operating system than the client's. */
 public final class ProjectPaths {
     private static final Pattern ABSOLUTE = Pattern.compile("/|\\\\\\\\|[A-Za-z]:[\\\\/]");
     private static final Pattern REMOTE = Pattern.compile("[a-z][a-z0-9+-]+://|git@|github\\.com/");

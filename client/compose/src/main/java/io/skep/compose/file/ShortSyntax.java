@@ -31,7 +31,7 @@ final class ShortSyntax {
     private ShortSyntax() {}
 
     /**
-     * Returns the objects that a scalar stands for. Only a range of ports gives several.
+     * Expands a scalar to its long syntax. Only a port range yields several objects.
      *
      * @throws IllegalArgumentException with the expected form
      */

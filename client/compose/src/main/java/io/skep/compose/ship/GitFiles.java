@@ -26,7 +26,7 @@ public final class GitFiles {
         Path real = location.toRealPath();
         boolean file = !Files.isDirectory(real);
         Path directory = file ? real.resolveSibling(".") : real;
-        // A database's directory may belong to its user. Git cannot enter it, and tracks nothing in it.
+        // A database directory may be owned by the database user. Git cannot enter it, and tracks nothing in it.
         if (!isInRepository(directory) || !Files.isExecutable(directory)) {
             return paths;
         }
@@ -50,7 +50,7 @@ public final class GitFiles {
     }
 
     private static String list(Path directory, String name) throws IOException {
-        // A repository's own configuration could name a program to run as the monitor.
+        // Disable core.fsmonitor, through which a repository's configuration could run any command.
         ProcessBuilder command = new ProcessBuilder(
                         "git",
                         "-c",
@@ -62,7 +62,7 @@ public final class GitFiles {
                         "--",
                         name)
                 .directory(directory.toFile());
-        // A git hook exports these for its own directory.
+        // Inside a git hook, these variables refer to the hook's own repository.
         command.environment().keySet().removeAll(Set.of("GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE", "GIT_PREFIX"));
         Process git;
         try {

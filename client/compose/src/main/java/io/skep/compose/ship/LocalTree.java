@@ -20,10 +20,10 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
- * A {@link FileTree} of this computer's files. It keeps the index in memory, and reads a part again when it is needed.
+ * A {@link FileTree} of local files. It keeps the index in memory, and rereads a part on demand.
  *
- * <p>A large file has parts of its own. A run of small ones ends after a file whose path has a certain hash, so that a
- * change to one file leaves the other parts as they are.
+ * <p>A large file has its own parts. Small files share a part, whose boundary depends on the hash of their paths, so
+ * that changing one file does not affect the other parts.
  */
 public final class LocalTree {
     private static final int PART_BYTES = 4 << 20;
@@ -123,7 +123,7 @@ public final class LocalTree {
         }
     }
 
-    /** Returns a buffer that fits any part. One array per part would fill the old generation before it is collected. */
+    /** Returns a reusable buffer that fits any part. Allocating one per part would fill the heap's old generation. */
     public static byte[] newPartBuffer() {
         return new byte[PART_BYTES];
     }

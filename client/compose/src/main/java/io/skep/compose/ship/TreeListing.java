@@ -103,7 +103,7 @@ final class TreeListing {
         requireCount(entries.size());
     }
 
-    /** A read-only volume cannot get its mount points later. */
+    /** Adds the mount points, because they cannot be created in a read-only volume later. */
     private void addMountPoints(Path location) {
         if (mountPoints.isEmpty()) {
             return;
@@ -138,7 +138,7 @@ final class TreeListing {
                 : Files.readAttributes(file, BasicFileAttributes.class, options);
     }
 
-    /** Windows has no modes. As with Docker Desktop, every file can then be executed. */
+    /** Windows has no file modes, so every file is executable there, as with Docker Desktop. */
     private static int mode(BasicFileAttributes attributes) {
         return attributes instanceof PosixFileAttributes posix
                 ? LocalProjectFiles.mode(posix.permissions())

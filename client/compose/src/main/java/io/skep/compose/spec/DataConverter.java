@@ -32,7 +32,7 @@ final class DataConverter {
         this.scope = scope;
     }
 
-    /** Returns the objects. As with Docker, these include the unused ones, but not the secrets of builds. */
+    /** Returns all secrets and configs. As in Docker, this includes unused ones, but not build secrets. */
     List<Data> objects() {
         Set<String> ofBuilds = new HashSet<>();
         for (ComposeNode service : scope.project().services().values()) {
@@ -94,7 +94,7 @@ final class DataConverter {
     /**
      * Adds a config for a bind-mounted file, and returns the reference to it.
      *
-     * @param keepMode whether the file has its own mode, unless it is deployed with the read-only one
+     * @param keepMode whether to preserve the file's mode; a config already deployed with the read-only mode keeps that
      */
     Map<String, Object> useFile(String name, ComposeNode source, String target, boolean keepMode) {
         if (!objects.containsKey(DataKind.CONFIG + " " + name)) {
@@ -103,7 +103,7 @@ final class DataConverter {
         ProjectFiles files = scope.project().files();
         long readOnly = files.kind(source.text()) == ProjectFiles.Kind.EXECUTABLE ? EXECUTABLE : READABLE;
         long own = files.mode(source.text());
-        // A config belongs to root, so the task's user could not read a private one.
+        // A config is owned by root, so it must be world-readable for the task's user.
         boolean exact = keepMode
                 && (own & 0004) != 0
                 && scope.deployed()

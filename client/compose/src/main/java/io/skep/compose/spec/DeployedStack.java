@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What the cluster has of a stack. The conversion keeps the deployed form of a mount or alias where another one would
+ * The deployed state of a stack. The conversion keeps the deployed form of a mount or alias where another one would
  * restart a task or leave data behind.
  *
  * @param specs the specs of the stack's services, by name
@@ -24,7 +24,7 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
 
     static final String UPGRADE = "this needs feature level " + LEVEL + " on all managers; upgrade Skep there";
 
-    /** Returns a stack without the {@link MountLabels} of those services whose mounts are deployed without them. */
+    /** Omits the {@link MountLabels} from services whose mounts are already deployed without these labels. */
     public StackModel withoutNewMountLabels(StackModel stack) {
         return new StackModel(
                 stack.name(),
@@ -50,7 +50,10 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
         return new StackModel.Service(service.name(), service.origin(), spec, service.build());
     }
 
-    /** Whether a service is deployed without the label that keeps volumes, and the policy has pinned all of these. */
+    /**
+     * Whether a service is deployed without {@link MountLabels#VOLUMES}, and the volume policy has pinned all the given
+     * volumes.
+     */
     boolean keepsWithoutLabel(String service, List<JsonView> volumeMounts) {
         JsonView deployed = specs.get(service);
         return deployed != null

@@ -97,7 +97,7 @@ final class HostOptionConverter {
         }
     }
 
-    /** NVIDIA's runtime takes its GPUs from a variable, which its images set to all. */
+    /** NVIDIA's runtime selects GPUs with an environment variable, which NVIDIA's images set to "all". */
     private void runtime(ComposeNode service) {
         ComposeNode runtime = service.get("runtime");
         if (runtime.text().matches("runc|crun|io\\.containerd\\.runc\\.v2")) {

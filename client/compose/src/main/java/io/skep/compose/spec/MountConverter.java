@@ -52,7 +52,7 @@ final class MountConverter {
         return shipped.shipments();
     }
 
-    /** Returns the host paths that all mounts converted so far allow to be created. */
+    /** Returns the host paths that may be created if missing. Every mount of the path so far must allow it. */
     Set<String> creatablePaths() {
         return creatable.keySet().stream().filter(creatable::get).collect(Collectors.toSet());
     }
@@ -190,7 +190,7 @@ final class MountConverter {
                             "an absolute source is a path on the nodes; to ship the project's files, start it with ./");
         }
         ComposeNode create = given.get("create_host_path");
-        // A directory in place of the project's files would hide that they are missing.
+        // Creating an empty directory for a relative source would hide that the project's files are missing.
         boolean mustExist = create.isPresent() ? !create.flag() : isRelative(mount);
         creatable.merge(MountLabels.normalized(path), !mustExist, Boolean::logicalAnd);
         if (!scope.deployed().upgraded() && !create.isPresent() && !MountLabels.isSystemPath(path)) {
@@ -206,7 +206,7 @@ final class MountConverter {
             case "readonly" -> options.put("ReadOnlyForceRecursive", true);
             default -> {}
         }
-        // Docker sets no options for :z, which only the short syntax can give it.
+        // Docker sets no BindOptions for :z, which it accepts only in the short syntax.
         boolean onlySelinux =
                 given.members().size() == 1 && given.get("selinux").isPresent();
         return spec.put("Source", path)

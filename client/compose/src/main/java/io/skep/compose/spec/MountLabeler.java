@@ -24,7 +24,10 @@ final class MountLabeler {
     private final Set<String> creatablePaths;
     private final DeployedStack deployed;
 
-    /** By service name: the volumes, host paths and network namespaces that tie it to the others that have them. */
+    /**
+     * The volumes, host paths and network namespaces of each service. Services that share one must run on the same
+     * node.
+     */
     private final Map<String, Set<String>> ties = new HashMap<>();
 
     private final Set<String> commonVolumes = new HashSet<>();

@@ -19,7 +19,7 @@ final class NetworkConverter {
     private static final String BRIDGE_OPTION = "com.docker.network.bridge.";
     private static final Pattern DNS_NAME = Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62}){0,9}");
 
-    /** The bridge options, with their values, that change nothing a task can notice. */
+    /** The bridge options and values that have no visible effect on a task. */
     private static final Pattern HARMLESS_BRIDGE_OPTION =
             Pattern.compile("name=.*|enable_(icc|ip_masquerade)=true|host_binding_ipv4=0\\.0\\.0\\.0");
 
@@ -112,7 +112,7 @@ final class NetworkConverter {
                             scope.name("networks", network) + "=" + address.text(),
                             (others, entry) -> others + "," + entry);
                 }));
-        // Docker's DNS server answers both of these.
+        // Docker's DNS server resolves both the container name and the host name.
         List<String> names = Stream.of(service.get("container_name"), service.get("hostname"))
                 .map(ComposeNode::text)
                 .filter(name -> DNS_NAME.matcher(name).matches() && !name.equals(key))
@@ -153,7 +153,7 @@ final class NetworkConverter {
         if (PREDEFINED.contains(mode.text())) {
             return List.of(Map.of("Target", mode.text()));
         }
-        // Not reported as unsupported: with --ignore, a client would bypass its VPN.
+        // An error that --ignore cannot suppress: without its network mode, a container could bypass its VPN.
         if (!mode.text().equals("none")
                 && ServiceNetworkMode.provider(scope.project().services(), service) == null) {
             scope.diagnostics()

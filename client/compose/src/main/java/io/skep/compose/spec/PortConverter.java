@@ -35,7 +35,7 @@ final class PortConverter {
         this.scope = scope;
     }
 
-    /** Returns the ports in the order of Docker 28. A port that is listed for IPv4 and for IPv6 is one. */
+    /** Returns the ports sorted as by Docker 28. Entries for the same port on IPv4 and IPv6 are merged. */
     Ports convert(String key, ComposeNode service) {
         if (service.get("network_mode").text().equals("host")) {
             if (service.get("ports").isSet()) {
@@ -71,7 +71,10 @@ final class PortConverter {
         return new Ports(specs, bound.isEmpty() ? Map.of() : Map.of("io.skep.ports", String.join(",", bound)));
     }
 
-    /** Returns an entry of {@code io.skep.ports}. No error here offers {@code --ignore}, which would open the port. */
+    /**
+     * Returns an entry of {@code io.skep.ports}. Its errors do not suggest {@code --ignore}, which would publish the
+     * port on all addresses.
+     */
     private String bound(String key, ComposeNode given, Port port) {
         ComposeNode address = given.get("host_ip");
         if (!scope.deployed().upgraded()) {

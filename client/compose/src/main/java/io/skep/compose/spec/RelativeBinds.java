@@ -1,6 +1,6 @@
 package io.skep.compose.spec;
 
-/** What becomes of a bind mount whose source is relative to the Compose file, and so not on the nodes. */
+/** How to convert a bind mount whose source is relative to the Compose file, and therefore not on the nodes. */
 public enum RelativeBinds {
     /** Files and directories are shipped to the nodes; see {@link ShippedMounts}. */
     SHIP,

@@ -20,7 +20,10 @@ final class RelativeSources {
         return mount.get("type").text().equals("bind") && !source.isEmpty() && !ProjectPaths.isAbsolute(source);
     }
 
-    /** Volumes are found by this name, so it must never change. The hash keeps equal file names apart. */
+    /**
+     * Existing volumes are found by this name, so its format must never change. The hash distinguishes equal file
+     * names.
+     */
     static String objectName(String stack, String path) {
         String hash = HexFormat.of().formatHex(Digests.sha256().digest(path.getBytes(UTF_8)), 0, 4);
         String name = stack + "_" + fileName(path).replaceAll("[^A-Za-z0-9_.-]", "-");

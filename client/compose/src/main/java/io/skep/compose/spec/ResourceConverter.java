@@ -49,7 +49,7 @@ final class ResourceConverter {
         return resources;
     }
 
-    /** Returns the one of two keys for the same setting that is present. */
+    /** Returns whichever of two equivalent keys is present, and reports conflicting values. */
     ComposeNode either(ComposeNode first, ComposeNode second) {
         if (first.isPresent()
                 && second.isPresent()
@@ -83,7 +83,7 @@ final class ResourceConverter {
         }
     }
 
-    /** Compose counts memory and swap together, and a service only the swap. */
+    /** Compose's limit covers memory plus swap, while the service spec's covers only swap. */
     private void swap(SpecFields resources, ComposeNode total, long memoryBytes) {
         if (total.number() == 0) {
             return;

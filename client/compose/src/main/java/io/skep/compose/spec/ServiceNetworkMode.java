@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class ServiceNetworkMode {
     private ServiceNetworkMode() {}
 
-    /** Returns the key of the service whose network namespace is joined, which may not exist, or null. */
+    /** Returns the key of the service whose network namespace is joined, or null. That service may be undefined. */
     static @Nullable String provider(Map<String, ComposeNode> services, ComposeNode service) {
         String[] mode = service.get("network_mode").text().split(":", 2);
         if (mode.length < 2) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * mounted into it.
  */
 final class ShippedMounts {
-    /** The form of a mount. All but the last keep what is deployed. */
+    /** The form of a mount. All forms but {@code SHIPPED} can preserve an already deployed mount. */
     enum Form {
         HOST_PATH,
         CONFIG,
@@ -72,7 +72,8 @@ final class ShippedMounts {
             }
         });
         written.forEach((path, origin) -> {
-            // A deployed volume stays the root whatever the file mounts around it, or its data would be left behind.
+            // A deployed volume stays the root even if a parent directory is now mounted, or its data would be
+            // orphaned.
             String root = withParents(path).stream()
                     .filter(parent -> shippedVolumes.contains(name(parent)))
                     .findFirst()
@@ -103,7 +104,8 @@ final class ShippedMounts {
         if (kept != null) {
             return kept;
         }
-        // A config also reaches Docker Engines. It belongs to root, so a private file would be unreadable.
+        // Prefer a config, which also works on Docker Engine nodes. It is owned by root, so the file must be
+        // world-readable.
         String path = source(mount);
         return mount.get("read_only").flag()
                         && root(path) == null
@@ -250,7 +252,7 @@ final class ShippedMounts {
                 .toMap();
     }
 
-    /** A single file is shipped as a directory that contains it. A fresh clone may lack one that is deployed. */
+    /** A single file is shipped inside a directory. A deployed file may be missing from a fresh clone. */
     private String fileSubpath(String path) {
         String name = RelativeSources.fileName(path);
         ProjectFiles.Kind kind = scope.project().files().kind(path);

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * Builds a JSON object. The daemon tells a missing object from an empty one, and replaces tasks for the difference, so
- * each method says when it leaves a field out.
+ * Builds a JSON object. The daemon distinguishes a missing object from an empty one, and replaces tasks if that
+ * changes, so each method documents when it omits a field.
  */
 final class SpecFields {
     private final Map<String, Object> fields = new LinkedHashMap<>();

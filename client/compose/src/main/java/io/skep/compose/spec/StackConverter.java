@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Converts a project to the objects that {@code docker stack deploy} creates, and honours the keys that it drops. */
+/**
+ * Converts a project to the objects that {@code docker stack deploy} creates, and also supports keys that Docker
+ * ignores.
+ */
 public final class StackConverter {
     private StackConverter() {}
 
-    /** Converts a project for a cluster that does not have it yet. */
+    /** Converts a project for its first deployment. */
     public static StackModel convert(ComposeProject project, RelativeBinds binds, Diagnostics diagnostics)
             throws ComposeException {
         return convert(project, new BindOptions(binds, Set.of()), DeployedStack.NONE, diagnostics);

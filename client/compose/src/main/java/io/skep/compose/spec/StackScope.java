@@ -25,7 +25,7 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
         return section.equals("networks") ? serviceName(key) : project.name() + "_" + key;
     }
 
-    /** Returns a top-level object, and reports the reference if there is none. */
+    /** Returns a top-level object, and reports an error at the reference if it is not declared. */
     ComposeNode declared(String section, String key, ComposeNode reference) {
         ComposeNode object = project.root().get(section).get(key);
         if (!object.isPresent()) {

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Adds each key of the table to a small project, and expects other specs or other findings than without it. */
+/** Adds each known key to a small project, and checks that it changes the specs or the diagnostics. */
 class NothingIsDroppedTest {
-    /** The siblings without which a key would be missing something, by the path of their parent or of the key. */
+    /** The sibling keys that a key requires, by its own path or its parent's. */
     private static final Map<String, Map<String, Object>> SIBLINGS = Map.ofEntries(
             Map.entry("services.*", Map.of("image", "a")),
             Map.entry("services.*.ports", Map.of("target", 80)),
@@ -106,7 +106,7 @@ class NothingIsDroppedTest {
         return outcome.toString();
     }
 
-    /** Returns the object of a key on the way to the tested one. */
+    /** Builds the object for an ancestor of the tested key. */
     private static Map<String, Object> object(ComposeKey parent, ComposeKey tested, boolean present) {
         Map<String, Object> object = new LinkedHashMap<>(SIBLINGS.getOrDefault(parent.path, Map.of()));
         object.keySet().retainAll(parent.children.keySet());

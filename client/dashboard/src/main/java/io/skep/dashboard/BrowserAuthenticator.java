@@ -41,14 +41,13 @@ final class BrowserAuthenticator {
     private @Nullable String token;
 
     BrowserAuthenticator(int port) {
-        // Browsers leave the usual port out.
+        // Browsers omit the default port from the Host header.
         String end = port == HTTP_PORT ? "" : ":" + port;
         this.hosts = Set.of("127.0.0.1" + end, "localhost" + end, "[::1]" + end);
         this.basePath = "/" + secret() + "/";
         this.cookie = secret();
     }
 
-    /** The decision on a request. */
     sealed interface Decision {}
 
     /** The request is denied. A reason is given only if the legitimate user may have made a mistake. */
@@ -72,7 +71,7 @@ final class BrowserAuthenticator {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    /** Returns a path that opens the page once. The one before does so no more. */
+    /** Returns a new one-time login path, and invalidates the previous one. */
     synchronized String newLoginPath() {
         token = secret();
         return OPEN + token;
@@ -98,7 +97,8 @@ final class BrowserAuthenticator {
         String uri = request.uri();
         boolean reads = request.method().equals(HttpMethod.GET) && !headers.contains(HttpHeaderNames.UPGRADE);
         if (uri.startsWith(OPEN) && reads) {
-            // From anywhere, as terminals in browsers are pages of another site. It changes nothing that is there.
+            // Accepted from any origin, because the link may be clicked in a web-based terminal. Logging in modifies no
+            // existing data.
             return redeem(uri.substring(OPEN.length()))
                     ? new Session(
                             basePath, COOKIE + "=" + cookie + "; Path=" + basePath + "; HttpOnly; SameSite=Strict")
@@ -123,7 +123,10 @@ final class BrowserAuthenticator {
         return reads ? new File(path.substring(1)) : new Denied(405, "");
     }
 
-    /** Whether a page of this server asks, or the person. What changes something says always where it comes from. */
+    /**
+     * Whether the request comes from a dashboard page or from direct navigation. A mutating request must have an Origin
+     * header.
+     */
     private static boolean isSameOrigin(HttpHeaders headers, String origin, boolean reads) {
         List<String> origins = headers.getAll(HttpHeaderNames.ORIGIN);
         List<String> sites = headers.getAll("Sec-Fetch-Site");
@@ -141,7 +144,6 @@ final class BrowserAuthenticator {
         return uri.length() >= secret.length() && constantTimeEquals(secret, uri.substring(0, secret.length()));
     }
 
-    /** Compares in a time that does not tell how much is right. */
     private static boolean constantTimeEquals(String secret, String given) {
         return MessageDigest.isEqual(secret.getBytes(StandardCharsets.UTF_8), given.getBytes(StandardCharsets.UTF_8));
     }

@@ -47,7 +47,7 @@ final class BrowserConnection implements Runnable {
     private static final List<CharSequence> FROM_ENGINE =
             List.of(HttpHeaderNames.CONTENT_TYPE, HttpHeaderNames.CONTENT_LENGTH, "Api-Version");
 
-    /** What the page may load: its own files, and nothing that a text could bring with it. */
+    /** The Content Security Policy: the page may load only its own files, so displayed text cannot inject content. */
     private static final String PAGE_POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
             + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
             + " require-trusted-types-for 'script'; trusted-types 'none'";
@@ -97,7 +97,7 @@ final class BrowserConnection implements Runnable {
         }
     }
 
-    /** Reads requests, and after one for a WebSocket its messages. */
+    /** Reads HTTP requests, and WebSocket frames after an upgrade request. */
     private void read() {
         EmbeddedChannel decoder =
                 new EmbeddedChannel(new HttpRequestDecoder(), new HttpObjectAggregator(BODY_BYTES_MAX, true));
@@ -117,7 +117,7 @@ final class BrowserConnection implements Runnable {
                     requests.put(Optional.of(request));
                 }
                 if (decoder.readOutbound() != null) {
-                    // The only thing that it says by itself is that a body is too large.
+                    // The decoder writes a response of its own only if the body is too large.
                     break;
                 }
             }
@@ -170,7 +170,7 @@ final class BrowserConnection implements Runnable {
         }
     }
 
-    /** Answers one request and returns whether the connection goes on. */
+    /** Handles one request, and returns whether to keep the connection open. */
     private boolean handle(FullHttpRequest request) throws IOException {
         if (request.decoderResult().isFailure()) {
             send(text(400, ""));
@@ -182,7 +182,7 @@ final class BrowserConnection implements Runnable {
                 return false;
             }
             case BrowserAuthenticator.Session(String directory, String cookie) -> {
-                // No redirect: where the first address was opened by another site, the cookie would not come with it.
+                // Not an HTTP redirect, which would omit the SameSite cookie if another site opened the login URL.
                 FullHttpResponse page = text(
                         200,
                         "<!doctype html><meta http-equiv=\"refresh\" content=\"0;url=" + directory
@@ -299,7 +299,7 @@ final class BrowserConnection implements Runnable {
         send(response);
     }
 
-    /** Passes an answer on as it comes, and as fast as the browser takes it. */
+    /** Streams a response to the browser, with backpressure. */
     private boolean proxy(EngineConnectionPool.Response answer) throws IOException {
         HttpResponse head =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, answer.head().status());
@@ -322,7 +322,7 @@ final class BrowserConnection implements Runnable {
                 return true;
             }
         }
-        // It broke off, and so the browser's connection does, from which the page sees that this is not all.
+        // The daemon's response was truncated. Close the browser's connection, so that the page can detect that.
         return false;
     }
 }

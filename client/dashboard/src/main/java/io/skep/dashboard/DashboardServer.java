@@ -37,7 +37,7 @@ public final class DashboardServer implements AutoCloseable {
         this.compose = new ComposeHandler(dialer);
     }
 
-    /** Opens a port of this machine, any free one for 0. */
+    /** Listens on a loopback port; 0 selects a free one. */
     public static DashboardServer start(int port, EngineConnection.Dialer dialer) throws IOException {
         ServerSocket listener = new ServerSocket(port, CONNECTIONS_MAX, InetAddress.ofLiteral("127.0.0.1"));
         DashboardServer server = new DashboardServer(listener, dialer);
@@ -45,12 +45,12 @@ public final class DashboardServer implements AutoCloseable {
         return server;
     }
 
-    /** Makes connections to the engine for the first look. Each of them costs a moment. */
+    /** Opens daemon connections in advance, to speed up the first page load. */
     public void warmUp() {
         engine.warmUp();
     }
 
-    /** Returns an address that opens the page once, in the browser that comes first; the one before no longer does. */
+    /** Returns a one-time login URL for the first browser that opens it, and invalidates the previous one. */
     public String newLoginUrl() {
         return "http://127.0.0.1:" + listener.getLocalPort() + guard.newLoginPath();
     }

@@ -60,7 +60,7 @@ final class EngineConnectionPool implements AutoCloseable {
         }
     }
 
-    /** Makes connections before anybody asks, so that the first look has not to wait for them. */
+    /** Fills the pool in the background, so that the first page load need not wait for connections. */
     void warmUp() {
         for (int i = 0; i < IDLE_MAX; i++) {
             Thread.ofVirtual().name("dashboard-line").start(() -> {

@@ -45,7 +45,10 @@ final class TerminalWebSocket {
     private static final int FRAME_BYTES_MAX = 1 << 20;
     private static final int REASON_BYTES_MAX = 120;
 
-    /** Codes from 4000 on are for applications: the engine refused, and the reason says why. */
+    /**
+     * The close code for a request that the daemon rejected; the close reason has the error. Codes from 4000 are for
+     * applications.
+     */
     private static final int REFUSED = 4000;
 
     private final Socket browser;
@@ -58,7 +61,7 @@ final class TerminalWebSocket {
         this.browser = browser;
     }
 
-    /** Whether a request is for a WebSocket at a path that has one. */
+    /** Whether the request is a WebSocket upgrade for an exec or attach endpoint. */
     static boolean isTerminalUpgrade(HttpRequest request, String uri) {
         return request.method().equals(HttpMethod.GET)
                 && request.headers().containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
@@ -67,7 +70,7 @@ final class TerminalWebSocket {
                 && TERMINALS.matcher(uri).matches();
     }
 
-    /** Returns what the engine is asked for it. */
+    /** Returns the request that makes the daemon hijack the connection. */
     static FullHttpRequest hijackRequest(String uri) {
         byte[] body = "{\"Detach\":false,\"Tty\":true}".getBytes(StandardCharsets.UTF_8);
         FullHttpRequest question =
@@ -82,7 +85,7 @@ final class TerminalWebSocket {
         return question;
     }
 
-    /** Joins both until one of them ends. */
+    /** Relays between the browser and the daemon until either disconnects. */
     void bridge(HttpRequest request, EngineConnectionPool.Response answer) throws IOException {
         accept(String.valueOf(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_KEY)));
         if (answer.head().status().code() != 101) {
@@ -111,7 +114,7 @@ final class TerminalWebSocket {
         write(http);
     }
 
-    /** Returns what shows a browser that this server knows WebSockets (RFC 6455), for which SHA-1 is prescribed. */
+    /** Computes {@code Sec-WebSocket-Accept}, for which RFC 6455 requires SHA-1. */
     private static String acceptKey(String key) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-1")
@@ -142,7 +145,7 @@ final class TerminalWebSocket {
         }
     }
 
-    /** Takes bytes that came from the browser after its request. */
+    /** Handles bytes that the browser sent after its upgrade request. */
     void received(byte[] buffer, int count) throws IOException {
         incoming.writeInbound(Unpooled.copiedBuffer(buffer, 0, count));
         for (WebSocketFrame frame = incoming.readInbound(); frame != null; frame = incoming.readInbound()) {
@@ -167,7 +170,7 @@ final class TerminalWebSocket {
         }
     }
 
-    /** Nobody waits for the engine any more. */
+    /** Unblocks any input that is waiting for the daemon connection. */
     void cancel() {
         engine.cancel(false);
     }

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * that the API keeps for compatibility with Docker, Java class names and stack frames.
  */
 public final class UserErrorText {
-    /** In plain text, or escaped in a JSON string. */
+    /** Matches a stack frame in plain text, or escaped in a JSON string. */
     private static final Pattern STACK_FRAME =
             Pattern.compile("(?:\\n\\t|\\\\n\\\\t)(?:at [^\\s\"(]+\\([^\\n\")]*\\)|\\.\\.\\. \\d+ more)");
 

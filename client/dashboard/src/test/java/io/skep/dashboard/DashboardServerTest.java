@@ -53,7 +53,7 @@ class DashboardServerTest {
         host = "127.0.0.1:" + address.getPort();
     }
 
-    /** What a browser does with the address that was printed. */
+    /** Logs in with the printed URL, as a browser would. */
     @BeforeEach
     void open() throws IOException {
         String page = ask("GET " + address.getPath() + " HTTP/1.1", "Host: " + host);
@@ -74,7 +74,7 @@ class DashboardServerTest {
         return matcher.group(group);
     }
 
-    /** Sends a request as it is written and returns all that comes back. */
+    /** Sends a raw request and returns the whole response. */
     private String ask(String... lines) throws IOException {
         try (Socket browser = new Socket(InetAddress.getLoopbackAddress(), address.getPort())) {
             browser.getOutputStream()
@@ -134,7 +134,7 @@ class DashboardServerTest {
         }
         getsNothing("GET / HTTP/1.1", name, session);
         getsNothing("GET /api/v1.44/services HTTP/1.1", name, session);
-        // What changes something says where it comes from.
+        // A mutating request needs an Origin header.
         getsNothing("POST " + folder + "api/v1.44/services/create HTTP/1.1", name, session, "Content-Length: 0");
         getsNothing("POST " + folder + "compose/deploy HTTP/1.1", name, session, "Content-Length: 0");
         getsNothing("POST " + folder + "compose/deploy HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
@@ -324,7 +324,7 @@ class DashboardServerTest {
         heard.awaits("<4000 {\"message\":\"No such exec\"}>");
     }
 
-    /** Looks until a thread waits for a terminal, or none does: nothing else tells of it. */
+    /** Polls thread dumps until a thread is, or is no longer, waiting for a terminal. No event signals that. */
     private static void awaitTyping(boolean wanted, Path folder) throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         for (int i = 0; i < 200; i++) {
@@ -366,7 +366,7 @@ class DashboardServerTest {
                                     "")
                             .getBytes(StandardCharsets.UTF_8));
             engine.heads.take();
-            // One letter, in a frame as browsers send it.
+            // One letter in a masked WebSocket frame.
             browser.getOutputStream().write(new byte[] {(byte) 0x82, (byte) 0x81, 0, 0, 0, 0, 'a'});
             awaitTyping(true, temporary);
             typed.countDown();
@@ -411,7 +411,7 @@ class DashboardServerTest {
         }
     }
 
-    /** Nothing on the page is from elsewhere, and nothing that it names is missing. */
+    /** The page references no external or missing file. */
     @Test
     void servesAllReferencedFiles() throws Exception {
         Pattern names = Pattern.compile("(?:from |import |import\\(|src=|href=)[\"']([^\"'#]+)[\"']");

@@ -66,7 +66,7 @@ final class FakeEngine implements EngineConnection.Dialer, AutoCloseable {
         }
     }
 
-    /** Reads a request with its body, if it says how long that is. */
+    /** Reads a request, including its body if it has a Content-Length. */
     static String head(InputStream from) throws IOException {
         StringBuilder text = new StringBuilder();
         while (text.indexOf("\r\n\r\n") < 0) {

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  *
  * <p>Requests have {@code Name}; {@code plan} and {@code deploy} also {@code Text}, {@code Files} (Base64 by name),
  * {@code Prune}, {@code PinDirectories} and {@code IgnoredKeys}. {@code deploy} needs the {@code Fingerprint} of a
- * plan, and changes nothing if the diff is another by now.
+ * plan, and changes nothing if the diff has changed since.
  */
 public final class ComposeHandler {
     /** The operations, which are the last part of the path. */
@@ -66,7 +66,9 @@ public final class ComposeHandler {
         return Map.of("Text", text, "Warnings", losses(stack, text));
     }
 
-    /** Services have settings that Compose lacks. The diff of the unedited file finds all of them. */
+    /**
+     * Lists the service settings that Compose cannot express, by comparing the exported file with the deployed stack.
+     */
     private List<String> losses(String stack, String text) {
         List<String> warnings = new ArrayList<>();
         try {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The swarm commands of an adoption. They go to the first manager, and work the same on Docker and on Skep. */
 final class AdoptedSwarm {
-    /** Constraint keys ignore case, so this spelling tells the temporary constraints from the user's. */
+    /** Constraint keys are case-insensitive, so upper case distinguishes temporary constraints from the user's. */
     private static final String EXCLUDE_NODE = "NODE.ID != ";
 
     private final ApiClient api;
@@ -39,8 +39,9 @@ final class AdoptedSwarm {
     }
 
     /**
-     * Pauses all active nodes but one, which may be none. Paused nodes keep their tasks and get no new ones, so the
-     * tasks of a manager whose engine is being replaced wait for it, instead of starting elsewhere on empty volumes.
+     * Pauses all active nodes except {@code nodeId}, which may be empty. Paused nodes keep their tasks and get no new
+     * ones, so the tasks of a manager whose engine is being replaced wait for it, instead of starting elsewhere on
+     * empty volumes.
      */
     void pauseAllExcept(String nodeId) throws IOException {
         for (JsonView node : nodes()) {
@@ -80,7 +81,10 @@ final class AdoptedSwarm {
         }
     }
 
-    /** The host's own answer counts, because the leader lists a new member as reachable before it has responded. */
+    /**
+     * Promotes a node and confirms that on the node itself, because the leader lists a new member as reachable before
+     * it has responded.
+     */
     void promote(AdoptionHost host, Duration timeout) throws IOException {
         HostTasks.await(timeout, () -> {
             set(host.nodeId(), "Role", "manager");
@@ -114,8 +118,9 @@ final class AdoptedSwarm {
     }
 
     /**
-     * Waits until each service runs as many tasks on a host as it did, or has no more that could. The host's container
-     * list decides, because a task that stopped with the former engine is listed as running for a while.
+     * Waits until each service runs as many tasks on a host as before, or has no further task that could run there.
+     * Uses the host's container list, because a task that stopped with the previous engine is still reported as running
+     * for a while.
      */
     void awaitTasks(FormerNode node, ApiClient host, Duration timeout) throws IOException {
         HostTasks.await(timeout, () -> {
@@ -143,8 +148,8 @@ final class AdoptedSwarm {
     }
 
     /**
-     * Keeps each service with mounts that ran only on managers off the other managers, for an undo, in which the tasks
-     * of all managers restart together.
+     * Constrains services that have mounts and ran only on managers, so that they cannot move to other managers. An
+     * undo needs this, because it restarts the tasks of all managers together.
      */
     void keepServicesWithTheirData(AdoptionJournal journal) throws IOException {
         for (JsonView service : api.get("/services").list()) {

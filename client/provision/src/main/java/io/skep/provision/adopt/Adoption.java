@@ -121,7 +121,7 @@ public final class Adoption {
         AdoptedSwarm swarm = new AdoptedSwarm(first.api());
         List<AdoptionHost> order = new ArrayList<>(List.of(first));
         order.addAll(hosts.others(journal));
-        // A host was begun only after those before it were finished.
+        // Hosts are converted in order, so resume at the last one that was started.
         int start = order.size() - 1;
         while (start > 0 && !order.get(start).isPastDocker()) {
             start--;
@@ -139,7 +139,8 @@ public final class Adoption {
             if (!first.isPastDocker() && order.size() > 1) {
                 hosts.status(host, "demoting the other managers");
                 swarm.demoteAllExcept(node.id(), timeout);
-                // A Docker that still has a manager's certificate when its leader is replaced never gets another.
+                // If dockerd still has a manager certificate when its leader is replaced, it never gets a new
+                // certificate.
                 hosts.step(hosts.others(journal), "await-demotion", "waiting for its worker certificate");
             }
             hosts.step(List.of(host), host == first ? "convert-manager" : "convert-worker", "replacing Docker");

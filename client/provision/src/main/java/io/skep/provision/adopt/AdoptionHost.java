@@ -54,14 +54,14 @@ final class AdoptionHost {
     private volatile String nodeId = "";
     private volatile @Nullable SkepPackage uploaded;
 
-    /** Connects, and reads how far the host has come. */
+    /** Connects, and reads the host's adoption stage. */
     AdoptionHost(SshTarget target, HostConnector connector, String unlockKey) throws IOException {
         if (!(connector.connect(target, EngineKind.DOCKER) instanceof LinuxHost docker)) {
             throw new IOException("only a Linux host can become a Skep manager");
         }
         this.name = target.address();
         this.skep = (SkepHost) connector.connect(target, EngineKind.SKEP);
-        // Docker's command line stays installed, and reaches whichever engine has the socket.
+        // The docker CLI stays installed, and reaches whichever daemon owns the socket.
         this.api = docker.api();
         this.unlockKey = unlockKey;
         this.stage = AdoptionStage.parse(read("stage"));
@@ -97,7 +97,7 @@ final class AdoptionHost {
     }
 
     /**
-     * Lists what cannot be taken over.
+     * Lists the findings that affect the host's adoption.
      *
      * @param keep whether the package stays on the host for {@link #install}
      */

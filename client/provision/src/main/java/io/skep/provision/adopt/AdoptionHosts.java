@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The connections to all managers of a swarm that is being adopted, and the output about them. */
 public final class AdoptionHosts implements AutoCloseable {
-    /** Asks the user whether to go on, and throws if not. */
+    /** Asks the user for confirmation, and throws if it is declined. */
     @FunctionalInterface
     public interface Confirmation {
         void require() throws IOException;
@@ -74,7 +74,7 @@ public final class AdoptionHosts implements AutoCloseable {
         return null;
     }
 
-    /** Fails unless there is one host for each of these nodes, which are names by ID. */
+    /** Fails unless each manager has exactly one host. {@code managers} maps node IDs to names. */
     void requireManagers(Map<String, String> managers) throws IOException {
         Map<String, String> missing = new LinkedHashMap<>(managers);
         for (AdoptionHost host : all) {
@@ -91,7 +91,7 @@ public final class AdoptionHosts implements AutoCloseable {
         }
     }
 
-    /** Works on hosts in parallel, and fails with the errors of all. */
+    /** Runs work on hosts in parallel, and reports all failures in one exception. */
     void forEach(List<AdoptionHost> hosts, HostTasks.Work<AdoptionHost> work) throws IOException {
         requireNone(HostTasks.parallel(hosts, work), AdoptionHost::name);
     }
@@ -112,7 +112,10 @@ public final class AdoptionHosts implements AutoCloseable {
         progress.note(text);
     }
 
-    /** Prints findings, the blockers last and those of all hosts once, and fails if there is a blocker. */
+    /**
+     * Prints findings, with blockers last, and fails if there is a blocker. A finding common to all hosts is printed
+     * once.
+     */
     void print(Map<AdoptionHost, List<AdoptionFinding>> findings) throws IOException {
         List<AdoptionFinding> merged = all.stream()
                 .flatMap(host -> findings.getOrDefault(host, List.of()).stream()

@@ -28,7 +28,7 @@ public final class AdoptionUndo {
         this.timeout = timeout;
     }
 
-    /** Checks that Docker can return and, unless this is a dry run, returns to it. */
+    /** Checks that Docker can be restored and, unless this is a dry run, restores it. */
     public void run(boolean dryRun, Confirmation confirmation) throws IOException {
         AdoptionJournal journal = hosts.journal();
         if (journal == null) {
@@ -59,8 +59,8 @@ public final class AdoptionUndo {
     private void stopSkep(AdoptionJournal journal) throws IOException {
         AdoptionHost first = journal.first();
         if (first.stage() == AdoptionStage.CONVERTED) {
-            // Otherwise Skep would move the managers' tasks to the workers, which would also lose time looking for
-            // managers that are gone. An undo must work when Skep does not, though.
+            // Pause and demote first, or Skep would move the managers' tasks to the workers, and workers would waste
+            // time on managers that are gone. This is best effort, because an undo must also work when Skep is broken.
             try {
                 hosts.step(hosts.all(), "resume", "resuming");
                 hosts.status(first, "pausing the nodes and demoting the other managers");
@@ -115,7 +115,7 @@ public final class AdoptionUndo {
         void run() throws IOException;
     }
 
-    /** There is no way back from an undo, so a service or worker that stays away does not stop it. */
+    /** An undo is irreversible, so a service or worker that does not recover causes only a warning. */
     private void warnIfFails(Wait wait) {
         try {
             wait.run();

@@ -67,7 +67,7 @@ public final class ClusterCertificates {
                 || entry.notAfter().isBefore(clock.instant().plus(RENEW_WITHIN));
     }
 
-    /** Returns whether a PEM text has a certificate with the CA's key, which a renewal keeps. */
+    /** Returns whether a PEM text contains the CA. Compares public keys, which do not change on renewal. */
     boolean isOwnCa(String pem) {
         try {
             PublicKey own = Certificates.parse(ByteString.copyFromUtf8(read(directory, "ca.pem")), "ca.pem")
@@ -107,7 +107,7 @@ public final class ClusterCertificates {
         return directory.resolve("clients").resolve(CLIENT);
     }
 
-    /** Creates or renews the CA, the client certificate and the hosts' certificates, as far as they need it. */
+    /** Creates or renews the CA, the client certificate and the server certificates, as needed. */
     void issue(List<HostPlan> hosts) throws IOException {
         Instant now = clock.instant();
         try {
@@ -140,7 +140,7 @@ public final class ClusterCertificates {
         }
     }
 
-    /** DNS names that {@code skep certs} has put into the previous certificate stay. */
+    /** Preserves the DNS names that {@code skep certs} added to the previous certificate. */
     private static List<HostAddress> addresses(HostPlan host, List<Entry> entries) throws CredentialException {
         Set<String> names = new LinkedHashSet<>(host.certificateNames());
         entries.stream()

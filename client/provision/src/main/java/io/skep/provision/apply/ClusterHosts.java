@@ -53,7 +53,7 @@ public final class ClusterHosts implements AutoCloseable {
         return new Observation(facts, failures(), observeCluster(facts));
     }
 
-    /** Gives a daemon time to finish the init or join of an interrupted run, or its own start. */
+    /** Waits for a pending daemon to finish starting, or to finish the init or join of an interrupted run. */
     private static HostFacts observeSettled(HostDriver driver) throws IOException {
         HostFacts facts = driver.observe();
         if (facts.swarm() == null || !facts.swarm().state().equals(PENDING)) {
@@ -63,7 +63,7 @@ public final class ClusterHosts implements AutoCloseable {
             HostTasks.await(
                     SETTLE_TIMEOUT, () -> SwarmFacts.read(driver.api()).state().equals(PENDING) ? PENDING : "");
         } catch (IOException _) {
-            // It finds no manager, which the plan deals with.
+            // The daemon cannot reach a manager. The planner handles that.
         }
         return driver.observe();
     }
@@ -87,7 +87,7 @@ public final class ClusterHosts implements AutoCloseable {
         return null;
     }
 
-    /** Returns the API of a manager: the one that the cluster was observed through, or the one chosen since. */
+    /** Returns the API of the selected manager, by default the one through which the cluster was observed. */
     public ManagerApi manager() throws IOException {
         InventoryHost host = manager;
         if (host == null) {

@@ -155,7 +155,9 @@ final class ClusterProof {
         }
     }
 
-    /** Docker's load balancer needs IPVS, whose module it has loaded by now if there is one. */
+    /**
+     * Whether the host supports the routing mesh. Docker needs IPVS, and has already loaded the module if it exists.
+     */
     private boolean hasMesh(HostPlan host) throws IOException {
         return !(hosts.driver(host.host()) instanceof LinuxDockerHost docker)
                 || docker.shell()
@@ -207,13 +209,14 @@ final class ClusterProof {
                 "EndpointSpec", Map.of("Ports", List.of(Map.of("Protocol", "tcp", "TargetPort", PORT))));
     }
 
-    /** Returns the ID of the node's test image. A task with an ID for its image asks no registry. */
+    /** Returns the ID of the node's test image. Referencing it by ID avoids a registry request. */
     private static String image(ApiClient api) throws IOException {
         String path = "/images/" + IMAGE + "/json";
         if (api.find(path).value() == null) {
             ByteArrayOutputStream layer = new ByteArrayOutputStream();
             try (TarArchiveOutputStream tar = new TarArchiveOutputStream(layer)) {
-                // The dynamic linker of x64 is in /lib64, which ARM64 may not have to mount.
+                // The x64 dynamic linker is in /lib64. Use a symlink, because an ARM64 host may have no /lib64 to
+                // mount.
                 TarArchiveEntry directory = new TarArchiveEntry("lib64", TarConstants.LF_SYMLINK);
                 directory.setLinkName("usr/lib64");
                 tar.putArchiveEntry(directory);
@@ -237,7 +240,7 @@ final class ClusterProof {
         return api.get(path).text("Id");
     }
 
-    /** Also removes those that an interrupted run has left. */
+    /** Removes the probe services and networks, including leftovers of an interrupted run. */
     private void removeProbes(ApiClient manager) throws IOException {
         for (JsonView service : manager.get("/services" + FILTER).list()) {
             manager.delete("/services/" + ApiRequest.encode(service.text("ID")));

@@ -149,7 +149,9 @@ final class ClusterStorage {
         }
     }
 
-    /** Makes the changes of a plan that has no problems. A host that only mounts the volume may fail on its own. */
+    /**
+     * Applies a plan that has no problems. The failure of a host that only mounts the volume does not stop the others.
+     */
     void apply(ProvisionProgress progress) throws IOException {
         run(member -> needsInstallation(member) || needsRules(member), member -> {
             progress.status(member.name(), "installing GlusterFS");

@@ -30,7 +30,7 @@ public final class DockerContexts {
         this.description = "Skep cluster " + cluster;
     }
 
-    /** Returns the endpoint of each of the cluster's contexts that has the certificates in a directory. */
+    /** Returns the endpoints of the cluster's contexts whose certificates match those in {@code client}. */
     Map<String, String> current(Path client) throws IOException {
         Map<String, String> endpoints = new HashMap<>();
         for (Map.Entry<String, JsonView> context : all().entrySet()) {

@@ -22,13 +22,12 @@ public final class HostTasks {
 
     private static final Duration POLL_PERIOD = Duration.ofMillis(200);
 
-    /** Work for one item. */
     @FunctionalInterface
     public interface Work<T> {
         void run(T item) throws IOException;
     }
 
-    /** Returns nothing once a condition holds, and until then why it does not. */
+    /** A condition that returns why it is not met yet, or an empty string once it is. */
     @FunctionalInterface
     public interface Pending {
         String reason() throws IOException;

@@ -85,7 +85,7 @@ final class Membership {
                 .filter(InventoryHost::isManager)
                 .findFirst()
                 .orElseThrow());
-        // Managers that are down go first, as they count against the quorum.
+        // Remove down managers first, because they count against the quorum.
         List<ClusterNode> removals = new ArrayList<>(plan.removals());
         for (ClusterNode node : plan.removals()) {
             if (!node.ready()) {
@@ -102,7 +102,10 @@ final class Membership {
         }
     }
 
-    /** A daemon responds after 20 s at the latest, but continues to join, which a slow host may need. */
+    /**
+     * The join request times out after 20 s, but the daemon continues in the background. A slow host may need that
+     * long.
+     */
     private void join(ApiClient api, Map<String, Object> request) throws IOException {
         try {
             api.post("/swarm/join", request);

@@ -1,6 +1,6 @@
 package io.skep.provision.apply;
 
-/** Receives what a run is doing, from several threads. */
+/** Receives progress reports, from several threads. */
 public interface ProvisionProgress {
     /** Reports the current activity or the result of a host, or of the {@code cluster}. */
     void status(String subject, String text);

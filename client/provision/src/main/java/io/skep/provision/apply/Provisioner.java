@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class Provisioner {
     /**
-     * What the computer that runs the command provides.
+     * The resources of the computer that runs the command.
      *
      * @param variables the environment, for the credentials of the backup repository
      * @param timeout how long a node may take to become healthy
@@ -83,7 +83,9 @@ public final class Provisioner {
                 : ClusterStorage.observe(storage, hosts, plan).extendedPlan();
     }
 
-    /** Carries out a plan without problems. The hosts that fail on their own are in {@link ClusterHosts#failures}. */
+    /**
+     * Applies a plan that has no problems. Failures of individual hosts are recorded in {@link ClusterHosts#failures}.
+     */
     public void apply(ClusterPlan first) throws IOException {
         ClusterPlan plan = first;
         local.certificates().issue(plan.hosts());
@@ -162,7 +164,7 @@ public final class Provisioner {
                 skep.installDependencies(host.dependencies());
             }
             if (host.has(HostStep.INSTALL) && host.has(HostStep.CONFIGURE)) {
-                // The package starts the daemon.
+                // Configure first, because installing the package starts the daemon.
                 skep.configure(host.facts(), local.certificates().files(host), false);
                 configures = false;
             }
@@ -199,7 +201,7 @@ public final class Provisioner {
         ((SkepHost) hosts.driver(host.host())).upload(file);
     }
 
-    /** Lets restarted nodes find their cluster. One that does not is reported by a later phase. */
+    /** Waits for restarted nodes to reconnect to the cluster. A later phase reports any that do not. */
     private void awaitRestartedMembers(List<HostPlan> prepared) throws IOException {
         var _ = HostTasks.parallel(
                 prepared.stream()
@@ -231,7 +233,7 @@ public final class Provisioner {
             failures.forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
             throw new IOException("no node was upgraded, because the package did not reach all of them");
         }
-        // A follower if possible, as an old version is paused for its backup.
+        // Prefer a follower, because an old version must be paused during the backup.
         HostPlan source = plan.hosts().stream()
                 .filter(host -> host.node() != null && host.node().reachable())
                 .reduce((one, other) -> one.node() != null && one.node().leader() ? other : one)

@@ -20,7 +20,7 @@ import java.util.Objects;
  * workers. The first node that does not come back ends the run, after its rollback.
  */
 final class RollingRestart {
-    /** A daemon must be healthy for this long, so that one that crashes after its start is noticed. */
+    /** A daemon must stay healthy for this long, to detect a crash shortly after startup. */
     private static final Duration STABLE = Duration.ofSeconds(2);
 
     private final ClusterHosts hosts;
@@ -135,7 +135,10 @@ final class RollingRestart {
         }
     }
 
-    /** Waits until the other managers have a quorum without this one. With one or two they never have. */
+    /**
+     * Waits until the other managers have a quorum without this one. With one or two managers that is impossible, so
+     * the others only need to be reachable.
+     */
     private void awaitSpareManager(HostPlan host) throws IOException {
         HostTasks.await(timeout, () -> quorumProblem(host, hosts.manager().nodes()));
     }
@@ -189,7 +192,7 @@ final class RollingRestart {
             return "the node's swarm state is " + swarm.state();
         }
         ClusterNode node = hosts.manager().node(swarm.nodeId());
-        // A manager answers a read only when it has applied all that is committed.
+        // Query a manager directly: it serves reads only after it has applied all committed entries.
         return node.isHealthy()
                         && (!node.manager()
                                 || new ManagerApi(api).node(node.id()).isHealthy())

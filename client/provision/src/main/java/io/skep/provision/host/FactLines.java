@@ -42,13 +42,13 @@ final class FactLines {
         return has(key) ? all(key).getFirst() : "";
     }
 
-    /** Returns a word of a value, counted from 0, or nothing. */
+    /** Returns the word at a zero-based index, or an empty string. */
     static String word(String value, int index) {
         String[] words = value.split(" ", -1);
         return index < words.length ? words[index] : "";
     }
 
-    /** Returns a value that is in Base64. */
+    /** Decodes a Base64 value. */
     byte[] bytes(String key) {
         return Base64.getMimeDecoder().decode(text(key));
     }
@@ -103,7 +103,7 @@ final class FactLines {
         }
     }
 
-    /** Parses a JSON object as editors save it. An empty file is an empty object. */
+    /** Parses a JSON object in any encoding that {@link TextDecoder} accepts. An empty file is an empty object. */
     static JsonView jsonObject(String name, byte[] content) throws IOException {
         try {
             String text = TextDecoder.decode(content);

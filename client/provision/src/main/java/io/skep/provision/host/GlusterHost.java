@@ -69,8 +69,8 @@ public final class GlusterHost {
     }
 
     /**
-     * Returns the unit that mounts the volume. Unlike an entry in {@code fstab}, it tries again until a server is up,
-     * as is needed after a power cut, and after a crash of the client.
+     * Returns the systemd unit that mounts the volume. Unlike an {@code fstab} entry, it retries until a server is up,
+     * which is needed after a power loss or a client crash.
      */
     public static String service(List<String> servers, String mountPoint) {
         String sources = servers.stream().map("--volfile-server="::concat).collect(Collectors.joining(" "));

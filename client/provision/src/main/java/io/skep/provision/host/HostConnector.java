@@ -31,7 +31,7 @@ public final class HostConnector {
     /**
      * Returns the driver of a host.
      *
-     * @param engine null for Docker if the host runs it and not Skep, and otherwise Skep
+     * @param engine null to detect it: Docker if only Docker is running, and otherwise Skep
      */
     public HostDriver connect(SshTarget target, @Nullable EngineKind engine) throws IOException {
         ssh.connect(target);
@@ -40,7 +40,7 @@ public final class HostConnector {
         try {
             runsDocker = shell.run(RUNS_DOCKER, Map.of(), Duration.ofMinutes(1)).contains("docker");
         } catch (IOException e) {
-            // Also after other errors than a missing sh, which Git for Windows provides.
+            // Test for Windows after any error, not only a missing sh, because Git for Windows provides sh.
             PowerShell powerShell = new PowerShell(ssh, target);
             if (!isWindows(powerShell)) {
                 throw e instanceof RootShell.NoShellException

@@ -33,6 +33,6 @@ public interface HostDriver {
      */
     void reset(HostFacts facts, DaemonFiles original, boolean volumes) throws IOException;
 
-    /** Connects from the host to a TCP port and sends a line. Returns the response, or nothing if there is none. */
+    /** Connects from the host to a TCP port and sends a line. Returns the response, or an empty string. */
     String request(String address, int port, String line) throws IOException;
 }

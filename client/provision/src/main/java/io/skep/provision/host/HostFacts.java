@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record HostFacts(
         MachineFacts machine, DaemonFacts daemon, @Nullable SwarmFacts swarm) {
-    /** Returns whether the host is in a swarm, also if its daemon is stopped. */
+    /** Returns whether the host is in a swarm, even if its daemon is stopped. */
     public boolean isMember() {
         return swarm == null
                 ? !daemon.tls().swarmCa().isEmpty()
                 : !swarm.state().equals("inactive");
     }
 
-    /** Returns the node ID, or nothing if it is not known. */
+    /** Returns the node ID, or an empty string if it is unknown. */
     public String nodeId() {
         return swarm == null ? "" : swarm.nodeId();
     }

@@ -9,7 +9,7 @@ import java.util.Objects;
 final class HostScripts {
     private HostScripts() {}
 
-    /** Returns the scripts with these names as one, after the functions that they share. */
+    /** Concatenates {@code common.sh} and the named scripts. */
     static String load(String... names) throws IOException {
         StringBuilder text = new StringBuilder(read("common.sh"));
         for (String name : names) {
@@ -18,7 +18,7 @@ final class HostScripts {
         return text.toString();
     }
 
-    /** Returns the PowerShell script with this name, after the functions that those share. */
+    /** Concatenates {@code common.ps1} and the named script. */
     static String loadPowerShell(String name) throws IOException {
         return read("common.ps1") + read(name + ".ps1");
     }

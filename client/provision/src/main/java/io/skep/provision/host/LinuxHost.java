@@ -12,9 +12,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 
-/** A Linux host with systemd: what Skep and Docker Engine have in common there. */
+/** The base of the drivers for Skep and Docker Engine on a Linux host with systemd. */
 public abstract sealed class LinuxHost implements HostDriver permits SkepHost, LinuxDockerHost {
-    /** Covers the wait for a script of an interrupted run, and an installation on a slow board. */
+    /** Long enough to wait for the script of an interrupted run, and to install on a slow host. */
     private static final Duration TIMEOUT = Duration.ofMinutes(40);
 
     private final RootShell shell;
@@ -55,7 +55,7 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
     /** Returns the API addresses that the daemon's unit provides. */
     abstract List<String> localListeners(String command);
 
-    /** Returns the systemd drop-in that the settings need, or nothing. */
+    /** Returns the systemd drop-in that the settings need, or an empty string. */
     abstract String dropIn(DaemonFacts daemon, DaemonFiles files);
 
     @Override

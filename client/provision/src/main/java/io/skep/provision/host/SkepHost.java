@@ -32,7 +32,7 @@ public final class SkepHost extends LinuxHost {
         return "";
     }
 
-    /** Copies a package to the host, where it changes nothing yet. */
+    /** Copies a package to the host without installing it. */
     public void upload(SkepPackage file) throws IOException {
         run(LinuxScript.upload(file), out -> Files.copy(file.path(), out));
     }
@@ -47,7 +47,7 @@ public final class SkepHost extends LinuxHost {
         run(LinuxScript.install(file, dependencies));
     }
 
-    /** Ends an installation, and deletes the previous version. */
+    /** Completes an installation, and deletes the previous version. */
     public void commit() throws IOException {
         run(LinuxScript.commit());
     }

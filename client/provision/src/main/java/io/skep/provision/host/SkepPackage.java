@@ -53,7 +53,7 @@ public final class SkepPackage {
         return architecture;
     }
 
-    /** Returns the name of its directory in {@code program}. */
+    /** Returns the build ID, which names the build's directory under {@code program}. */
     public String build() {
         return build;
     }
@@ -119,8 +119,8 @@ public final class SkepPackage {
     }
 
     /**
-     * Returns the package for a host, if any. An installation keeps its format. Of several packages, the newest wins,
-     * and then the Debian package.
+     * Returns the package for a host, or null. An existing installation keeps its package format. Prefers the newest
+     * build, and then the Debian package.
      */
     public static @Nullable SkepPackage choose(List<SkepPackage> packages, HostFacts facts) {
         String home = facts.daemon().installation().home();
@@ -144,7 +144,7 @@ public final class SkepPackage {
         return build.matches("\\d{19}") && other.matches("\\d{19}") && build.compareTo(other) < 0;
     }
 
-    /** Reads the file once, however many hosts get it. */
+    /** Caches the checksum, so that the file is hashed once for all hosts. */
     synchronized String sha256() throws IOException {
         if (sha256 != null) {
             return sha256;

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a daemon says about its place in a swarm.
+ * A daemon's swarm membership, from {@code GET /info}.
  *
  * @param state {@code inactive}, {@code pending}, {@code active}, {@code error} or {@code locked}
  * @param manager whether it serves cluster commands

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class InventoryReader {
     public static final int HOSTS_MAX = 500;
 
-    /** Names a directory and docker contexts, where {@code default} is reserved. */
+    /** The cluster name is used for a directory and for docker contexts, where {@code default} is reserved. */
     private static final Pattern NAME = Pattern.compile("(?!default$)[a-zA-Z0-9][a-zA-Z0-9_.-]{1,62}");
 
     private static final Pattern URL_WITH_PASSWORD = Pattern.compile("://[^/@:\\s]{0,256}:[^/@\\s]{1,256}@");
@@ -49,7 +49,7 @@ public final class InventoryReader {
         }
     }
 
-    /** Returns why a text is no cluster name, or null if it is one. */
+    /** Returns why a cluster name is invalid, or null if it is valid. */
     public static @Nullable String nameError(String name) {
         return NAME.matcher(name).matches()
                 ? null
@@ -228,7 +228,7 @@ public final class InventoryReader {
         return settings;
     }
 
-    /** Both daemons want strings here, also for {@code max-file: 3}. */
+    /** Both daemons require log options to be strings, even for {@code max-file: 3}. */
     private static Map<String, String> options(YamlValue value) throws YamlException {
         Map<String, String> options = new LinkedHashMap<>();
         for (Map.Entry<String, Member> option :

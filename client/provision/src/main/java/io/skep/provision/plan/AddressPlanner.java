@@ -21,7 +21,7 @@ public final class AddressPlanner {
 
     private AddressPlanner() {}
 
-    /** Returns the address that a host is to advertise, or nothing if it has none. */
+    /** Returns the address that a host should advertise, or an empty string if it has none. */
     public static String advertised(InventoryHost host, HostFacts facts) {
         MachineFacts machine = facts.machine();
         if (!host.advertise().isEmpty()) {
@@ -31,7 +31,8 @@ public final class AddressPlanner {
             return host.target().host();
         }
         SwarmFacts swarm = facts.swarm();
-        // Skep follows a lost address by itself, so one that the host does not own is that of a NAT.
+        // Skep follows address changes itself, so an advertised address that the host does not own must be a NAT
+        // address.
         if (swarm != null
                 && facts.isMember()
                 && !swarm.address().isEmpty()
@@ -48,7 +49,7 @@ public final class AddressPlanner {
                 .orElse("");
     }
 
-    /** Returns the interface that has an address, or nothing. */
+    /** Returns the interface with the given address, or an empty string. */
     public static String link(MachineFacts machine, String address) {
         return machine.addresses().stream()
                 .filter(own -> own.address().equals(address))
@@ -57,7 +58,7 @@ public final class AddressPlanner {
                 .orElse("");
     }
 
-    /** Returns an address with a port, as URLs and {@code docker swarm join} have it. */
+    /** Formats {@code HOST:PORT}, with brackets around an IPv6 address. */
     public static String withPort(String address, int port) {
         return (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
     }
@@ -71,7 +72,7 @@ public final class AddressPlanner {
     /** Returns the networks that a host is on or has a route to, without those of containers. */
     static List<Subnet> lan(MachineFacts machine) {
         return Stream.concat(machine.addresses().stream(), machine.routes().stream())
-                // A VPN replaces the default route with two halves.
+                // Ignore the two /1 routes with which a VPN overrides the default route.
                 .filter(own -> !own.isForContainers() && own.subnet().length() >= 8)
                 .map(own -> own.subnet().network())
                 .distinct()

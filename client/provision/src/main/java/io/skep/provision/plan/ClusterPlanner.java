@@ -76,7 +76,7 @@ public final class ClusterPlanner {
                 .orElseThrow();
     }
 
-    /** Returns whether a host that is in a swarm, but is no node of the cluster, is in another one. */
+    /** Returns whether a swarm member that is not in the cluster's node list belongs to a different swarm. */
     static boolean isForeign(HostFacts facts, ClusterFacts cluster) {
         String root = facts.daemon().tls().swarmCa().strip();
         return root.isEmpty()

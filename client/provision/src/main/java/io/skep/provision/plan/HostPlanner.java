@@ -94,7 +94,10 @@ final class HostPlanner {
         return new HostPlan(host, facts, node, address, names, settings, rules, dependencies, skepPackage, steps);
     }
 
-    /** Returns the settings that move a Skep node, or tell it where all managers went. Once set, they stay current. */
+    /**
+     * Returns the settings for a Skep node whose own address, or the addresses of all its managers, have changed. Later
+     * runs keep them up to date.
+     */
     private Map<String, Object> addressSettings(InventoryHost host, HostFacts facts, String address) {
         Map<String, Object> settings = new LinkedHashMap<>();
         SwarmFacts swarm = facts.swarm();
@@ -105,7 +108,7 @@ final class HostPlanner {
         if (managed.contains(ADVERTISE) || hasMoved(facts, address)) {
             MachineFacts machine = facts.machine();
             String link = AddressPlanner.link(machine, address);
-            // An interface is followed if its address changes again.
+            // Prefer the interface name, so that the daemon follows further address changes.
             boolean alone = !address.contains(":")
                     && machine.addresses().stream()
                                     .filter(own -> own.link().equals(link)

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * What the computer that runs {@code skep cluster} has.
+ * The state of the computer that runs {@code skep cluster}.
  *
  * @param isOwnCa whether a PEM text contains the cluster's API CA
  * @param certificates the server certificates that need no renewal, by {@code MachineFacts.safeName}

@@ -13,10 +13,10 @@ import java.util.Map;
  * with {@code set -eu}, and {@code $1} is {@code $SSH_CONNECTION}.
  */
 public final class RootShell {
-    /** Has no double quotes, which a Windows client would not pass on. */
+    /** Contains no double quotes, which a Windows client would not preserve. */
     private static final String COMMAND = "sh -c 'set -f; read -r s; eval $s'";
 
-    /** Separate what the login shell prints from the script's output. */
+    /** Markers that separate the login shell's output from the script's. */
     private static final String LOGGED_IN = "@skep-shell\n";
 
     private static final String STARTED = "@skep-script\n";
@@ -27,7 +27,7 @@ public final class RootShell {
             + " [ -z \"$p\" ] || printf '%s\\n' \"$p\" | sudo -S -v -p '' || exit; fi;"
             + " $r sh -c 'read -r s; eval \"$(echo \"$s\" | base64 -d)\"' sh \"$SSH_CONNECTION\"; exit";
 
-    /** Signals that a host has no POSIX shell, as Windows has not. */
+    /** Signals that a host has no POSIX shell, as on Windows. */
     public static final class NoShellException extends IOException {
         private static final long serialVersionUID = 1;
 

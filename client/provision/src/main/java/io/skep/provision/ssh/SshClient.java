@@ -42,7 +42,7 @@ public final class SshClient implements AutoCloseable {
     }
 
     /**
-     * Connects to a host. Questions on the terminal are asked for one host at a time.
+     * Connects to a host. Terminal prompts appear for one host at a time.
      *
      * @throws IOException if the host is unreachable or rejects the login
      */

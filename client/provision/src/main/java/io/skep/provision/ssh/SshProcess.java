@@ -53,7 +53,7 @@ public final class SshProcess implements EngineConnection {
                 }
             }
         } catch (IOException _) {
-            // The process was ended.
+            // The process was terminated.
         }
     }
 
@@ -63,7 +63,7 @@ public final class SshProcess implements EngineConnection {
             try (OutputStream out = process.getOutputStream()) {
                 input.writeTo(out);
             } catch (IOException _) {
-                // The command stopped reading, and its exit code tells why.
+                // The command closed its input; its exit code reports the failure.
             }
         });
         try {
@@ -80,7 +80,7 @@ public final class SshProcess implements EngineConnection {
         }
     }
 
-    /** Runs an exchange with the command, and ends the command if that takes too long. */
+    /** Runs an exchange, and terminates the command if the timeout expires. */
     @Override
     public <T> T within(Duration timeout, Exchange<T> exchange) throws IOException {
         CountDownLatch done = new CountDownLatch(1);

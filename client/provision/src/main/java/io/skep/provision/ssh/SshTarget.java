@@ -3,11 +3,12 @@ package io.skep.provision.ssh;
 import java.util.regex.Pattern;
 
 /**
- * A destination for {@code ssh}. Its parts cannot be options, or code in a {@code ProxyCommand} that quotes them.
+ * A destination for {@code ssh}. Validation prevents its parts from injecting options, or shell code into a
+ * {@code ProxyCommand} that quotes them.
  *
  * @param host a host name, an IP address or an alias in the ssh configuration
- * @param user empty for the one that ssh chooses
- * @param port 0 for the one that ssh chooses
+ * @param user empty for ssh's default
+ * @param port 0 for ssh's default
  */
 public record SshTarget(String host, String user, int port) {
     private static final Pattern HOST =

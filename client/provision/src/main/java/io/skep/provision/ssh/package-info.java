@@ -1,4 +1,4 @@
-/** Runs scripts and API requests on hosts, through the system's {@code ssh}. */
+/** Runs scripts and commands on hosts, through the system's {@code ssh}. */
 @NullMarked
 package io.skep.provision.ssh;
 

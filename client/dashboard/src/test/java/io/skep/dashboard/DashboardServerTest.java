@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DashboardServerTest {
-    private static final Pattern FOLDER = Pattern.compile("url=(/[\\w-]+/)");
+    private static final Pattern BASE_PATH = Pattern.compile("url=(/[\\w-]+/)");
     private static final Pattern COOKIE =
             Pattern.compile("set-cookie: ([^;]+); Path=([^;]+); HttpOnly; SameSite=Strict");
 
@@ -43,7 +43,7 @@ class DashboardServerTest {
     private final DashboardServer server;
     private final URI address;
     private final String host;
-    private String folder = "";
+    private String basePath = "";
     private String cookie = "";
 
     DashboardServerTest() throws IOException {
@@ -57,9 +57,9 @@ class DashboardServerTest {
     @BeforeEach
     void open() throws IOException {
         String page = ask("GET " + address.getPath() + " HTTP/1.1", "Host: " + host);
-        folder = find(FOLDER, page, 1);
+        basePath = find(BASE_PATH, page, 1);
         cookie = find(COOKIE, page, 1);
-        assertThat(find(COOKIE, page, 2)).isEqualTo(folder);
+        assertThat(find(COOKIE, page, 2)).isEqualTo(basePath);
     }
 
     @AfterEach
@@ -95,11 +95,11 @@ class DashboardServerTest {
 
     @Test
     void loginUrlServesDashboard() throws IOException {
-        assertThat(ask("GET " + folder + " HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
+        assertThat(ask("GET " + basePath + " HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                 .startsWith("HTTP/1.1 200 OK")
                 .contains("content-security-policy: default-src 'none'; script-src 'self'")
                 .contains("<title>Skep</title>");
-        assertThat(ask("GET " + folder + "none.js HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
+        assertThat(ask("GET " + basePath + "none.js HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                 .startsWith("HTTP/1.1 404");
     }
 
@@ -118,7 +118,7 @@ class DashboardServerTest {
     void deniesUnauthenticatedRequests() throws IOException {
         String name = "Host: " + host;
         String session = "Cookie: " + cookie;
-        for (String path : List.of(folder, folder + "api/v1.44/services")) {
+        for (String path : List.of(basePath, basePath + "api/v1.44/services")) {
             String get = "GET " + path + " HTTP/1.1";
             getsNothing(get, name);
             getsNothing(get, name, "Cookie: skep=guess");
@@ -135,12 +135,13 @@ class DashboardServerTest {
         getsNothing("GET / HTTP/1.1", name, session);
         getsNothing("GET /api/v1.44/services HTTP/1.1", name, session);
         // A mutating request needs an Origin header.
-        getsNothing("POST " + folder + "api/v1.44/services/create HTTP/1.1", name, session, "Content-Length: 0");
-        getsNothing("POST " + folder + "compose/deploy HTTP/1.1", name, session, "Content-Length: 0");
-        getsNothing("POST " + folder + "compose/deploy HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
-        getsNothing("PUT " + folder + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
+        getsNothing("POST " + basePath + "api/v1.44/services/create HTTP/1.1", name, session, "Content-Length: 0");
+        getsNothing("POST " + basePath + "compose/deploy HTTP/1.1", name, session, "Content-Length: 0");
         getsNothing(
-                "GET " + folder + "api/v1.44/exec/1/start HTTP/1.1",
+                "POST " + basePath + "compose/deploy HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
+        getsNothing("PUT " + basePath + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
+        getsNothing(
+                "GET " + basePath + "api/v1.44/exec/1/start HTTP/1.1",
                 name,
                 session,
                 "Upgrade: websocket",
@@ -174,7 +175,7 @@ class DashboardServerTest {
         engine.respondWith((head, from, to) -> FakeEngine.respond(to, "409 Conflict", "{\"message\":\"<b>no</b>\"}"));
 
         String answer = ask(
-                "POST " + folder + "api/v1.44/services/web/update?version=7 HTTP/1.1",
+                "POST " + basePath + "api/v1.44/services/web/update?version=7 HTTP/1.1",
                 "Host: " + host,
                 "Cookie: " + cookie,
                 "Origin: http://" + host,
@@ -193,7 +194,7 @@ class DashboardServerTest {
                 .contains("\r\n\r\n{}")
                 .doesNotContain(cookie, "origin", "X-Other");
         for (String path : List.of("metrics", "/v1.44/x", "v1.44", "../v1.44/x")) {
-            assertThat(ask("GET " + folder + "api/" + path + " HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
+            assertThat(ask("GET " + basePath + "api/" + path + " HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                     .startsWith("HTTP/1.1 404");
         }
         assertThat(engine.heads).isEmpty();
@@ -201,7 +202,7 @@ class DashboardServerTest {
 
     private String compose(String operation, String json) throws IOException {
         return ask(
-                "POST " + folder + "compose/" + operation + " HTTP/1.1",
+                "POST " + basePath + "compose/" + operation + " HTTP/1.1",
                 "Host: " + host,
                 "Cookie: " + cookie,
                 "Origin: http://" + host,
@@ -230,12 +231,12 @@ class DashboardServerTest {
 
     @Test
     void reusesConnectionsOnlyForReads() throws Exception {
-        String list = "GET " + folder + "api/v1.44/nodes HTTP/1.1";
+        String list = "GET " + basePath + "api/v1.44/nodes HTTP/1.1";
         ask(list, "Host: " + host, "Cookie: " + cookie);
         ask(list, "Host: " + host, "Cookie: " + cookie);
         assertThat(engine.lines).hasValue(1);
         ask(
-                "DELETE " + folder + "api/v1.44/services/x HTTP/1.1",
+                "DELETE " + basePath + "api/v1.44/services/x HTTP/1.1",
                 "Host: " + host,
                 "Cookie: " + cookie,
                 "Origin: http://" + host);
@@ -253,7 +254,7 @@ class DashboardServerTest {
         });
         try (Socket browser = new Socket(InetAddress.getLoopbackAddress(), address.getPort())) {
             browser.getOutputStream()
-                    .write(("GET " + folder + "api/v1.44/events HTTP/1.1\r\nHost: " + host + "\r\nCookie: " + cookie
+                    .write(("GET " + basePath + "api/v1.44/events HTTP/1.1\r\nHost: " + host + "\r\nCookie: " + cookie
                                     + "\r\n\r\n")
                             .getBytes(StandardCharsets.UTF_8));
             InputStream answer = browser.getInputStream();
@@ -270,7 +271,7 @@ class DashboardServerTest {
         engine.respondWith((head, from, to) -> {
             throw new IOException("down");
         });
-        assertThat(ask("GET " + folder + "api/v1.44/nodes HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
+        assertThat(ask("GET " + basePath + "api/v1.44/nodes HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                 .startsWith("HTTP/1.1 502")
                 .endsWith("no engine there");
     }
@@ -283,7 +284,7 @@ class DashboardServerTest {
                 "{\"message\":\"rpc error: code = Unknown desc = java.io.IOException: disk full"
                         + "\\n\\tat io.skep.Store.write(Store.java:7)\"}"));
 
-        assertThat(ask("GET " + folder + "api/v1.44/nodes HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
+        assertThat(ask("GET " + basePath + "api/v1.44/nodes HTTP/1.1", "Host: " + host, "Cookie: " + cookie))
                 .startsWith("HTTP/1.1 500")
                 .contains("application/json", "sandbox")
                 .endsWith("\r\n\r\n{\"message\":\"disk full\"}");
@@ -325,10 +326,10 @@ class DashboardServerTest {
     }
 
     /** Polls thread dumps until a thread is, or is no longer, waiting for a terminal. No event signals that. */
-    private static void awaitTyping(boolean wanted, Path folder) throws Exception {
+    private static void awaitTyping(boolean wanted, Path directory) throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         for (int i = 0; i < 200; i++) {
-            Path threads = folder.resolve("threads-" + wanted + i);
+            Path threads = directory.resolve("threads-" + wanted + i);
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                     .dumpThreads(threads.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
             if (Files.readString(threads).contains(TerminalWebSocket.class.getSimpleName() + ".type") == wanted
@@ -354,7 +355,7 @@ class DashboardServerTest {
             browser.getOutputStream()
                     .write(String.join(
                                     "\r\n",
-                                    "GET " + folder + "api/v1.44/exec/7/start HTTP/1.1",
+                                    "GET " + basePath + "api/v1.44/exec/7/start HTTP/1.1",
                                     "Host: " + host,
                                     "Cookie: " + cookie,
                                     "Origin: http://" + host,
@@ -380,7 +381,7 @@ class DashboardServerTest {
                 .newWebSocketBuilder()
                 .header("Cookie", cookie)
                 .header("Origin", "http://" + host)
-                .buildAsync(URI.create("ws://" + host + folder + "api/v1.44/" + path), heard)
+                .buildAsync(URI.create("ws://" + host + basePath + "api/v1.44/" + path), heard)
                 .join();
     }
 

@@ -33,7 +33,6 @@ import java.util.stream.Stream;
  * same validation and access rules as the real requests, and the manager decides which tasks a change replaces.
  */
 public final class StackPlanner {
-    private static final JsonView NOTHING = JsonView.EMPTY;
 
     /** Placeholder content for the dry run. The real sizes have already been checked. */
     private static final String ONE_BYTE = "AA==";
@@ -114,7 +113,7 @@ public final class StackPlanner {
         List<Candidate> candidates = new ArrayList<>();
         for (StackModel.Service service : stack.services()) {
             DeployedService current = deployed.get(service.name());
-            JsonView now = current == null ? NOTHING : current.service();
+            JsonView now = current == null ? JsonView.EMPTY : current.service();
             ServiceImage image = built.get(service.name());
             candidates.add(
                     candidate(service, now, image != null ? image : image(service, now.at("Spec"), beforeBuilds)));
@@ -258,7 +257,7 @@ public final class StackPlanner {
     private ServiceStep creation(Candidate candidate) throws IOException {
         List<Field> fields = new ArrayList<>();
         fields.add(new Field("Image", "", new JsonView(candidate.spec()).text(TASK, CONTAINER, "Image")));
-        fields.addAll(files.changes(candidate.service().spec(), NOTHING));
+        fields.addAll(files.changes(candidate.service().spec(), JsonView.EMPTY));
         StackChange change = new StackChange("service", candidate.service().name(), Action.CREATE, fields, List.of());
         return new ServiceStep("", candidate.spec(), candidate.registryAuth(), change);
     }

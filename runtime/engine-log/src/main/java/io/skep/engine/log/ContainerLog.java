@@ -6,26 +6,25 @@ import java.util.List;
 
 /** Stores the output of one container. */
 public interface ContainerLog extends AutoCloseable {
-    /** Takes lines that were written together. */
+    /** Appends a batch of lines. */
     void write(List<LogLine> lines) throws IOException;
 
     /**
-     * The container starts: followers wait for what it writes.
+     * Marks the container as running, so that followers wait for output.
      *
-     * @throws EngineException when the log cannot be as its user wants it
+     * @throws EngineException if the log options cannot be applied
      */
     void containerStarted(ContainerRecord container);
 
-    /** The container ended: followers have seen all there is. A log that is ended may be written again. */
+    /** Marks the container as exited, so that followers stop waiting. The log may be written again later. */
     void containerStopped();
 
-    /** Returns whether the log can be read. */
     boolean isReadable();
 
     /**
-     * Reads the log, oldest lines first; returns when all was told, with {@code follow} when the container has ended.
+     * Reads the log, oldest lines first. Returns at its end, or with {@code follow} when the container exits.
      *
-     * @throws UnsupportedOperationException when this kind of log cannot be read
+     * @throws UnsupportedOperationException if the driver does not support reading
      */
     void read(LogOptions options, Reader reader) throws IOException, InterruptedException;
 
@@ -35,7 +34,7 @@ public interface ContainerLog extends AutoCloseable {
     /** Receives the lines that are read. */
     @FunctionalInterface
     interface Reader {
-        /** Takes the next lines, at least one, as many as there were at once; false ends the reading. */
+        /** Receives a non-empty batch of lines; returns false to stop reading. */
         boolean lines(List<LogLine> lines) throws IOException, InterruptedException;
     }
 }

@@ -49,7 +49,7 @@ final class ForwardedLog implements ContainerLog {
     private final ExecutorService executor;
     private volatile @Nullable Sender sender;
 
-    /** @param copy keeps the lines for readers */
+    /** @param copy the local copy that serves readers */
     ForwardedLog(
             ContainerLog copy,
             Destination way,
@@ -116,7 +116,7 @@ final class ForwardedLog implements ContainerLog {
         private final Condition changed = lock.newCondition();
         private final Deque<byte[]> queue = new ArrayDeque<>();
         private long queuedBytes;
-        /** Whether the server takes lines, as far as is known. */
+        /** Whether the server was last known to accept lines. */
         private boolean healthy = true;
 
         private boolean over;
@@ -144,7 +144,7 @@ final class ForwardedLog implements ContainerLog {
                 }
                 changed.signalAll();
             } catch (InterruptedException e) {
-                // The engine is stopping: the copy has the rest.
+                // The engine is stopping; the remaining lines are in the local copy.
                 Thread.currentThread().interrupt();
             } finally {
                 lock.unlock();
@@ -189,7 +189,7 @@ final class ForwardedLog implements ContainerLog {
             logDropped();
         }
 
-        /** Returns all that waits; nothing after the end. */
+        /** Waits for messages and drains the queue; returns an empty list once the run has ended. */
         private List<byte[]> take() throws InterruptedException {
             lock.lock();
             try {
@@ -204,7 +204,7 @@ final class ForwardedLog implements ContainerLog {
             }
         }
 
-        /** Sends lines, or waits for a server; what is being sent still counts as waiting. */
+        /** Sends lines, retrying while the server is unreachable. Lines in flight count towards the buffer limit. */
         private void deliver(List<byte[]> lines, LogConnection connection) throws InterruptedException {
             long pauseSeconds = 1;
             boolean refused = false;

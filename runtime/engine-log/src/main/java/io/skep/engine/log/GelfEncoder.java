@@ -33,7 +33,7 @@ final class GelfEncoder implements LogEncoder {
     private static final int SEVERITY_ERROR = 3;
     private static final int SEVERITY_INFORMATIONAL = 6;
 
-    /** What fits into a packet on any way, and what of it a chunk needs to say where it belongs. */
+    /** A datagram size that is safe on any network path, including the chunk header. */
     private static final int PACKET_BYTES_MAX = 1420;
 
     private static final int CHUNK_HEAD_BYTES = 12;
@@ -53,7 +53,7 @@ final class GelfEncoder implements LogEncoder {
     private final CompressionType compressionType;
     private final int level;
 
-    /** @param stream whether the messages follow each other in a stream */
+    /** @param stream true for TCP, false for UDP */
     GelfEncoder(ContainerRecord container, LogDetails details, String hostname, boolean stream) {
         this.hostname = hostname;
         this.stream = stream;
@@ -140,7 +140,7 @@ final class GelfEncoder implements LogEncoder {
         return message.toByteArray();
     }
 
-    /** Returns a message as the packets it needs; one that needs too many comes without its end. */
+    /** Splits a message into GELF chunks, truncating it at the chunk limit. */
     static List<byte[]> packets(byte[] message) {
         if (message.length <= PACKET_BYTES_MAX) {
             return List.of(message);

@@ -32,9 +32,7 @@ final class JournaldEncoder implements LogEncoder {
         common = fields.toByteArray();
     }
 
-    /**
-     * Returns a name as the journal allows it: of capital letters, digits and underscores, not one at the beginning.
-     */
+    /** Converts a name to a journal field name: upper-case letters, digits and underscores, starting with a letter. */
     private static String fieldName(String name) {
         String allowed =
                 name.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "_").replaceFirst("^[_0-9]+", "");
@@ -65,7 +63,7 @@ final class JournaldEncoder implements LogEncoder {
         field(entry, name, value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Writes a field; one whose value has several lines tells its length. */
+    /** Writes a field, with a length prefix if the value contains a newline. */
     private static void field(ByteArrayOutputStream entry, String name, byte[] value) {
         entry.writeBytes(name.getBytes(StandardCharsets.US_ASCII));
         boolean lines = false;

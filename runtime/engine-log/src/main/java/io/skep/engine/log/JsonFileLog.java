@@ -46,7 +46,7 @@ final class JsonFileLog implements ContainerLog {
     private final boolean compress;
     private final Function<ContainerRecord, Map<String, String>> details;
 
-    /** Fair, so that a container that writes without a pause leaves readers their turn. */
+    /** Fair, so that a container that writes continuously does not starve readers. */
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private final Condition news = lock.newCondition();
@@ -59,12 +59,12 @@ final class JsonFileLog implements ContainerLog {
     private Map<String, String> attributes = Map.of();
 
     /**
-     * Opens or makes the log.
+     * Opens or creates the log.
      *
-     * @param sizeBytesMax size at which a file is put aside, or 0 for never
-     * @param filesMax how many files there may be in all, at least 1
-     * @param compress whether files that were put aside are packed
-     * @param details what is said of the container with each line
+     * @param sizeBytesMax size at which a file is rotated, or 0 for never
+     * @param filesMax maximum number of files, at least 1
+     * @param compress whether rotated files are compressed
+     * @param details provides the attributes that are logged with each line
      */
     JsonFileLog(
             Path path,
@@ -99,7 +99,7 @@ final class JsonFileLog implements ContainerLog {
         try {
             live = true;
             if (!out.isOpen() && !closed) {
-                // There was no room for a new file.
+                // The last rotation could not create a new file because the disk was full.
                 out = open(path);
                 sizeBytes = out.position();
             }
@@ -167,7 +167,7 @@ final class JsonFileLog implements ContainerLog {
         }
     }
 
-    /** Packs a file; returns false, and leaves it as it is, where there is no room for both. */
+    /** Compresses a file. Returns false and preserves the original if there is no disk space for both. */
     private static boolean tryCompress(Path from, Path to) throws IOException {
         try (OutputStream packed = new GZIPOutputStream(Files.newOutputStream(to))) {
             Files.copy(from, packed);
@@ -246,7 +246,7 @@ final class JsonFileLog implements ContainerLog {
         }
     }
 
-    /** Returns a cursor before the last lines of the log as it is now. */
+    /** Returns a cursor positioned {@code lines} lines before the current end of the log. */
     private Cursor tail(long lines) throws IOException {
         lock.lock();
         try {
@@ -270,13 +270,11 @@ final class JsonFileLog implements ContainerLog {
     /** The offset and number of the last lines of one file. */
     private record LastLines(long offsetBytes, long count) {}
 
-    /**
-     * Finds at most so many of the last lines of a file, in little memory however long it is. Called under the lock.
-     */
+    /** Locates up to {@code most} lines at the end of a file, in constant memory. Called under the lock. */
     private LastLines lastLines(long wanted, long most) throws IOException {
         int number = (int) (generation - wanted);
         if (number > 0 && Files.exists(rotatedFile(number, true))) {
-            // What is packed can be read forwards only: once to count, once to find the place.
+            // A compressed file cannot be read backwards: one pass counts lines, and another finds the offset.
             long lines = skipLines(wanted, Long.MAX_VALUE).count();
             return lines <= most
                     ? new LastLines(0, lines)
@@ -305,7 +303,7 @@ final class JsonFileLog implements ContainerLog {
         }
     }
 
-    /** Passes over lines at the beginning of a file; returns how many there were and where the next one begins. */
+    /** Skips up to {@code most} lines of a file; returns their count and the offset of the next line. */
     private LastLines skipLines(long wanted, long most) throws IOException {
         try (InputStream in = open(wanted)) {
             byte[] buffer = new byte[READ_BYTES];
@@ -334,7 +332,7 @@ final class JsonFileLog implements ContainerLog {
         return generation;
     }
 
-    /** Opens the file of a generation that is there. Called under the lock. */
+    /** Opens the file of an existing generation. Called under the lock. */
     private InputStream open(long wanted) throws IOException {
         if (wanted == generation) {
             return Files.newInputStream(path);
@@ -357,10 +355,10 @@ final class JsonFileLog implements ContainerLog {
         private InputStream in;
         private byte[] buffer = new byte[READ_BYTES];
 
-        /** Bytes of the buffer that are part of an entry whose end was not read yet. */
+        /** Number of buffered bytes that belong to an incomplete entry. */
         private int begun;
 
-        /** Begins in the middle of a file. Called under the lock. */
+        /** Called under the lock. */
         Cursor(long generation, long offsetBytes) throws IOException {
             at = generation;
             offset = offsetBytes;
@@ -369,8 +367,8 @@ final class JsonFileLog implements ContainerLog {
         }
 
         /**
-         * Returns the next lines, as many as were read at once, or null at the end; when following, that of the
-         * container.
+         * Returns the next batch of lines, or null at the end of the log. With {@code follow}, waits for more until the
+         * container exits.
          */
         @Nullable
         List<LogLine> next(boolean follow) throws IOException, InterruptedException {
@@ -395,7 +393,7 @@ final class JsonFileLog implements ContainerLog {
                 begun = end - start;
                 System.arraycopy(buffer, start, buffer, 0, begun);
                 if (begun == ENTRY_BYTES_MAX) {
-                    // No entry of ours, and what comes before the next line end is none either.
+                    // Too long for a valid entry. The rest of the line is invalid too.
                     begun = 0;
                 } else if (begun == buffer.length) {
                     buffer = Arrays.copyOf(buffer, ENTRY_BYTES_MAX);
@@ -404,7 +402,7 @@ final class JsonFileLog implements ContainerLog {
             return lines;
         }
 
-        /** Reads on behind what is begun; returns how many bytes came, or 0 when there is nothing more to come. */
+        /** Reads into the buffer after the incomplete entry; returns the byte count, or 0 at the end of the log. */
         private int fill(boolean follow) throws IOException, InterruptedException {
             while (true) {
                 long newest;
@@ -416,8 +414,8 @@ final class JsonFileLog implements ContainerLog {
                 } finally {
                     lock.unlock();
                 }
-                // Both were asked before reading: a file that was not the newest then, or a log that was not live, had
-                // been written to its end.
+                // Both values are sampled before the read: if the file was already rotated or the container had exited,
+                // EOF is final.
                 int room = buffer.length - begun;
                 long most = follow || at < lastGeneration ? room : at > lastGeneration ? 0 : lastBytes - offset;
                 if (most <= 0) {
@@ -453,7 +451,7 @@ final class JsonFileLog implements ContainerLog {
         }
     }
 
-    /** Returns every file of the log that is there, for figures and for its removal. */
+    /** Returns the existing files of the log, for statistics and removal. */
     List<Path> files() {
         List<Path> all = new ArrayList<>(List.of(path));
         for (int i = 1; i < filesMax; i++) {

@@ -47,7 +47,7 @@ final class JsonLogEntry {
 
     // ---- writing
 
-    /** @param rest what {@link #suffix} returned for the time of the line */
+    /** @param rest the {@link #suffix} for the line's timestamp */
     static void encode(LogLine line, byte[] rest, ByteArrayOutputStream out) {
         out.writeBytes(TEXT);
         escape(line.text().toByteArray(), out);
@@ -56,7 +56,7 @@ final class JsonLogEntry {
         out.writeBytes(rest);
     }
 
-    /** Returns the end of all entries of one time: lines that come together share it, and it takes longer than they. */
+    /** Encodes the attributes and timestamp. A batch shares the result, which costs more to encode than a line. */
     static byte[] suffix(Map<String, String> attributes, Instant time) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         byte[] separator = ATTRIBUTES;
@@ -74,7 +74,7 @@ final class JsonLogEntry {
         return out.toByteArray();
     }
 
-    /** Writes the inside of a JSON text; what is no UTF-8 becomes the replacement character. */
+    /** Writes the contents of a JSON string; invalid UTF-8 becomes the replacement character. */
     private static void escape(byte[] text, ByteArrayOutputStream out) {
         byte[] valid = text;
         for (byte each : text) {
@@ -107,8 +107,8 @@ final class JsonLogEntry {
     // ---- reading
 
     /**
-     * Returns the line of an entry, or null when it is damaged. The bytes are used up: texts are freed of their escapes
-     * where they stand.
+     * Decodes an entry, or returns null if it is corrupt. Modifies {@code bytes}, because strings are unescaped in
+     * place.
      */
     static @Nullable LogLine decode(byte[] bytes, int from, int to) {
         try {
@@ -170,12 +170,12 @@ final class JsonLogEntry {
         return bytes[at++];
     }
 
-    /** Returns what stands before the next quotation mark, without escapes. */
+    /** Reads and unescapes a string up to its closing quote. */
     private ByteString text() {
         int begin = at;
         int from = at;
         int to = at;
-        // Not with next(): most bytes of a log go through here, and the compiler does not make that fast by itself.
+        // Avoids next(): this is the hot loop, and the JIT compiler does not optimize the call well.
         while (from < end && bytes[from] != '"') {
             byte each = bytes[from++];
             if (each == '\\') {
@@ -221,7 +221,7 @@ final class JsonLogEntry {
         return Instant.ofEpochSecond(seconds, nanos);
     }
 
-    /** Returns a number of so many digits, and passes over the character behind it. */
+    /** Reads a fixed-width number and skips the separator after it. */
     private int number(int digits) {
         int number = 0;
         for (int i = 0; i < digits; i++) {

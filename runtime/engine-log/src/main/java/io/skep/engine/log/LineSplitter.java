@@ -55,7 +55,7 @@ public final class LineSplitter {
         return lines;
     }
 
-    /** Returns how many bytes at the end are of a character that goes on after them. */
+    /** Returns the length of an incomplete UTF-8 sequence at the end, or 0. */
     private static int begunCharacterBytes(ByteString piece) {
         for (int back = 1; back <= 3; back++) {
             int unit = piece.byteAt(piece.size() - back) & 0xff;
@@ -70,7 +70,7 @@ public final class LineSplitter {
         return 0;
     }
 
-    /** Returns what is left of a line that was not ended. */
+    /** Flushes an unterminated last line. */
     public List<LogLine> end() {
         if (begunLength == 0) {
             return List.of();

@@ -57,10 +57,10 @@ final class LogConnection implements AutoCloseable {
     }
 
     /**
-     * Sends messages and waits until the kernel has them.
+     * Sends messages and waits until they are written to the socket.
      *
-     * @throws UnreachableException when there is no connection and none can be made
-     * @throws IOException when the server takes no messages; the next ones go over a new connection
+     * @throws UnreachableException if connecting fails
+     * @throws IOException if sending fails; the next call reconnects
      */
     void send(List<byte[]> messages) throws IOException, InterruptedException {
         Channel open = channel;
@@ -168,7 +168,7 @@ final class LogConnection implements AutoCloseable {
         }
     }
 
-    /** Reads the certificates anew for each connection: they may have been renewed. */
+    /** Reloads the certificates for each connection, because they may have been renewed. */
     private static SslContext tls(LogServer.Tls server) throws IOException {
         SslContextBuilder builder = SslContextBuilder.forClient();
         if (server.skipVerify()) {

@@ -21,14 +21,14 @@ import java.util.regex.PatternSyntaxException;
 record LogDetails(String tag, Map<String, String> attributes) {
     private static final int SHORT_ID = 12;
 
-    /** The tag that logs of many containers have unless their user names one. */
+    /** The default tag for drivers that mix the logs of several containers. */
     static final String DEFAULT_TAG = "{{.ID}}";
 
     /**
-     * Reads what was asked for.
+     * Resolves the tag and attributes from the container's log options.
      *
      * @param defaultTag empty for none
-     * @throws EngineException INVALID when the tag or a pattern cannot be read
+     * @throws EngineException INVALID if the tag or a pattern is malformed
      */
     static LogDetails of(ContainerRecord container, String defaultTag) {
         LogConfig log = container.getHostConfig().getLogConfig();
@@ -48,7 +48,7 @@ record LogDetails(String tag, Map<String, String> attributes) {
                 tag(wanted.isEmpty() ? defaultTag : wanted, container, attributes), Map.copyOf(attributes));
     }
 
-    /** Takes over those that an option names, or whose names the pattern of another option matches. */
+    /** Copies the entries whose keys are listed in an option or match its {@code -regex} variant. */
     private static void choose(LogConfig log, String option, Map<String, String> from, Map<String, String> to) {
         for (String name : log.getConfigOrDefault(option, "").split(",", -1)) {
             String value = from.get(name);

@@ -20,10 +20,9 @@ import java.util.function.Function;
 
 /** Validates log driver options and opens container logs. */
 public final class LogDrivers {
-    /** The one that is used when a user names none. */
     public static final String DEFAULT = "json-file";
 
-    /** Files that only the engine reads; what is in them is what is in json-file's. */
+    /** Uses the json-file format, in files that are private to the engine. */
     private static final String LOCAL = "local";
 
     private static final String SYSLOG = "syslog";
@@ -31,13 +30,13 @@ public final class LogDrivers {
     private static final String GELF = "gelf";
     private static final String FLUENTD = "fluentd";
 
-    /** All that there are, on whichever machine. */
+    /** All drivers, including those unavailable on this host. */
     public static final List<String> ALL = List.of(FLUENTD, GELF, JOURNALD, DEFAULT, LOCAL, "none", SYSLOG);
 
-    /** Where the journal of a machine takes entries. */
+    /** journald's socket. */
     public static final Path JOURNAL = Path.of("/run/systemd/journal/socket");
 
-    /** What every kind takes; what is meant for readers of logs that are elsewhere is passed over by the others. */
+    /** Options that every driver accepts. Only forwarding drivers use the cache options. */
     private static final Set<String> COMMON_OPTIONS =
             Set.of("mode", "max-buffer-size", "cache-disabled", "cache-max-size", "cache-max-file", "cache-compress");
 
@@ -61,7 +60,7 @@ public final class LogDrivers {
             "gelf-tcp-max-reconnect",
             "gelf-tcp-reconnect-delay");
 
-    /** Those about waiting and trying again are passed over: no server of logs holds a container up here. */
+    /** The wait and retry options are ignored, because an unreachable server never blocks a container. */
     private static final Set<String> FLUENTD_OPTIONS = Set.of(
             "fluentd-address",
             "fluentd-async",
@@ -74,13 +73,11 @@ public final class LogDrivers {
             "fluentd-sub-second-precision",
             "fluentd-write-timeout");
 
-    /**
-     * What the files that only the engine reads are like unless their user says otherwise: packed, and at most so many.
-     */
+    /** Default rotation options of the local driver and of the local copy of a forwarded log. */
     private static final Map<String, String> LOCAL_DEFAULTS =
             Map.of("max-size", "20m", "max-file", "5", "compress", "true");
 
-    /** Begins the options of the copy that is kept here of what goes to others. */
+    /** Prefix of the options for the local copy of a forwarded log. */
     public static final String CACHE = "cache-";
 
     private static final String NON_BLOCKING = "non-blocking";
@@ -92,9 +89,9 @@ public final class LogDrivers {
     private final Path journal;
 
     /**
-     * @param loops send lines to servers of logs
+     * @param loops event loops for log server connections
      * @param executor virtual threads
-     * @param journal the socket of this machine's journal, if it has one
+     * @param journal path of journald's socket, which need not exist
      */
     public LogDrivers(
             Function<String, Path> directories, EventLoopGroup loops, ExecutorService executor, Path journal) {
@@ -104,14 +101,14 @@ public final class LogDrivers {
         this.journal = journal;
     }
 
-    /** Returns the kinds that this machine has; one without a journal leaves tasks that want it to others. */
+    /** Returns the drivers available on this host. Without journald, tasks that need it are scheduled elsewhere. */
     public static List<String> names() {
         return ALL.stream()
                 .filter(each -> !each.equals(JOURNALD) || Files.exists(JOURNAL))
                 .toList();
     }
 
-    /** Refuses a kind of log or an option that is not known, and what this machine has not at this moment. */
+    /** Validates the driver and its options, and checks that the required files and sockets exist on this host. */
     public void check(LogConfig config) {
         checkOptions(config);
         if (config.getType().equals(SYSLOG)) {
@@ -121,7 +118,7 @@ public final class LogDrivers {
         }
     }
 
-    /** Refuses a kind of log or an option that is not known. */
+    /** Validates the driver and its options. */
     public static void checkOptions(LogConfig config) {
         switch (config.getType()) {
             case DEFAULT -> {
@@ -156,7 +153,7 @@ public final class LogDrivers {
             }
             case "none" -> {}
             default ->
-                // Clients compare the whole text with Docker's; docker info says which there are.
+                // Clients match Docker's exact message; docker info lists the available drivers.
                 throw EngineException.invalid("logger: no log driver named '" + config.getType() + "' is registered");
         }
     }
@@ -240,7 +237,7 @@ public final class LogDrivers {
     }
 
     private ContainerLog forwarded(ContainerRecord container, ForwardedLog.Destination destination) throws IOException {
-        // What cannot be read of the options is said when the container is made, not when it is started.
+        // Report invalid options when the container is created rather than when it starts.
         var _ = destination.encoderFactory().apply(container);
         LogConfig config = container.getHostConfig().getLogConfig();
         ContainerLog copy = config.getConfigOrDefault(CACHE + "disabled", "").equals("true")
@@ -263,7 +260,7 @@ public final class LogDrivers {
                 ZoneId.systemDefault());
     }
 
-    /** Returns what json-file writes with each line. */
+    /** Returns the attributes that json-file logs with each line. */
     private static Map<String, String> attributes(ContainerRecord container) {
         LogDetails details = LogDetails.of(container, "");
         if (details.tag().isEmpty()) {
@@ -285,7 +282,7 @@ public final class LogDrivers {
                 details);
     }
 
-    /** Returns where the log of a container is, as users are shown it. */
+    /** Returns the log path that is shown to users. */
     public Path file(ContainerRecord container) {
         return directories.apply(container.getId()).resolve(container.getId() + "-json.log");
     }
@@ -299,7 +296,7 @@ public final class LogDrivers {
         return bytes == 0 ? BUFFER_BYTES : bytes;
     }
 
-    /** Returns an option of the files of a driver, or what stands for it. */
+    /** Returns a rotation option, or the driver's default for it. */
     private static String option(LogConfig config, String prefix, String name, String defaultValue) {
         return config.getConfigOrDefault(
                 prefix + name,

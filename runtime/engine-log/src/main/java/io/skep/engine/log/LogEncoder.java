@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 /** Encodes log lines for a log server. */
 @FunctionalInterface
 interface LogEncoder {
-    /** Returns a line as one message, or null when it is not worth one. */
+    /** Encodes a line as one message, or returns null to skip it. */
     byte @Nullable [] encode(LogLine line);
 
     /**
-     * Reads an option that is true or false.
+     * Parses a boolean option.
      *
-     * @throws EngineException INVALID when it is neither
+     * @throws EngineException INVALID if the value is malformed
      */
     static boolean booleanOption(LogConfig log, String option) {
         String text = log.getConfigOrDefault(option, "false");
@@ -25,7 +25,7 @@ interface LogEncoder {
         };
     }
 
-    /** Returns the bytes of a line without its end. */
+    /** Returns the bytes of a line without the trailing newline. */
     static byte[] text(LogLine line) {
         int length = line.text().size();
         boolean whole = length > 0 && line.text().byteAt(length - 1) == '\n';

@@ -9,14 +9,14 @@ import java.util.stream.Stream;
 
 /** The address and transport of a local or remote log server. */
 sealed interface LogServer {
-    /** The options of the log driver syslog that are about TLS. */
+    /** The syslog driver's TLS options. */
     String CA_CERTIFICATE = "syslog-tls-ca-cert";
 
     String CERTIFICATE = "syslog-tls-cert";
     String KEY = "syslog-tls-key";
     String SKIP_VERIFY = "syslog-tls-skip-verify";
 
-    /** Where programs leave messages for the syslog of their own machine. */
+    /** The standard paths of the local syslog socket. */
     List<Path> LOCAL_SOCKETS = List.of(Path.of("/dev/log"), Path.of("/var/run/syslog"), Path.of("/var/run/log"));
 
     int SYSLOG_PORT = 514;
@@ -57,9 +57,9 @@ sealed interface LogServer {
     }
 
     /**
-     * Reads the options of the log driver syslog.
+     * Parses the syslog driver's options.
      *
-     * @throws EngineException INVALID when the address has no form that is known
+     * @throws EngineException INVALID if the address is malformed
      */
     static LogServer ofSyslog(LogConfig config) {
         String address = config.getConfigOrDefault("syslog-address", "");
@@ -90,9 +90,9 @@ sealed interface LogServer {
     }
 
     /**
-     * Reads the address of the log driver gelf.
+     * Parses the gelf driver's address.
      *
-     * @throws EngineException INVALID when there is none, or it has no form that is known
+     * @throws EngineException INVALID if it is missing or malformed
      */
     static LogServer ofGelf(LogConfig config) {
         String address = config.getConfigOrDefault("gelf-address", "");
@@ -109,9 +109,9 @@ sealed interface LogServer {
     }
 
     /**
-     * Reads the address of the log driver fluentd.
+     * Parses the fluentd driver's address.
      *
-     * @throws EngineException INVALID when it has no form that is known
+     * @throws EngineException INVALID if it is malformed
      */
     static LogServer ofFluentd(LogConfig config) {
         String address = config.getConfigOrDefault("fluentd-address", "");
@@ -133,7 +133,7 @@ sealed interface LogServer {
                 + ": expected protocol udp, tcp, tcp+tls, unix or unixgram");
     }
 
-    /** Returns the end of the host in what may have a port, and an IPv6 address in brackets. */
+    /** Returns the end index of the host in {@code HOST[:PORT]}. An IPv6 host is in brackets. */
     private static int hostEnd(String where) {
         int colon = where.lastIndexOf(':');
         return colon > where.lastIndexOf(']') ? colon : where.length();
@@ -152,7 +152,7 @@ sealed interface LogServer {
         return port;
     }
 
-    /** Returns the port, or -1 for what is none. */
+    /** Returns the port, or -1 if it is invalid. */
     private static int port(String where, int usual) {
         int end = hostEnd(where);
         if (end == where.length()) {
@@ -166,7 +166,7 @@ sealed interface LogServer {
         }
     }
 
-    /** Refuses what is not there of the files that are needed to reach the server. */
+    /** Fails if the server's unix socket or a TLS file is missing. */
     default void requireFiles() {
         switch (this) {
             case Udp _, Gelf _, Tcp _ -> {}

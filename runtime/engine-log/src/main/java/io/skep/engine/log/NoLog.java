@@ -7,17 +7,17 @@ import java.util.List;
 public final class NoLog implements ContainerLog {
     @Override
     public void containerStarted(ContainerRecord container) {
-        // Nobody follows.
+        // There are no followers to notify.
     }
 
     @Override
     public void write(List<LogLine> lines) {
-        // That is what was asked for.
+        // Output is discarded.
     }
 
     @Override
     public void containerStopped() {
-        // Nobody follows.
+        // There are no followers to notify.
     }
 
     @Override

@@ -18,10 +18,10 @@ final class PartialLineTracker {
 
     private final Map<OutputStreamKind, Fragment> begun = new EnumMap<>(OutputStreamKind.class);
 
-    /** Returns what the next line of a stream is a piece of, or null for a whole line. */
+    /** Returns the fragment metadata of a stream's next line, or null if the line is not fragmented. */
     @Nullable
     Fragment next(OutputStreamKind stream, int length) {
-        // Only the last piece of a line is shorter, whether it ends or its writer did.
+        // Only the last fragment is shorter, whether a newline or EOF ends it.
         boolean last = length != LineSplitter.LINE_BYTES_MAX;
         Fragment before = begun.remove(stream);
         if (before == null && last) {

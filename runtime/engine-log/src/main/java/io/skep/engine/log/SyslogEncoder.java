@@ -20,7 +20,7 @@ final class SyslogEncoder implements LogEncoder {
     private static final int SEVERITY_ERROR = 3;
     private static final int SEVERITY_INFORMATIONAL = 6;
 
-    /** In the order of their numbers; those without a name cannot be asked for by one. */
+    /** Indexed by facility code. Empty entries can be selected only by number. */
     private static final List<String> FACILITIES = List.of(
             "kern",
             "user",
@@ -49,7 +49,7 @@ final class SyslogEncoder implements LogEncoder {
 
     /** The values of the {@code syslog-format} option. */
     enum Format {
-        /** What programs send to the syslog of their own machine. */
+        /** The traditional format of the local syslog socket. */
         LOCAL,
         RFC3164,
         RFC5424,
@@ -63,7 +63,7 @@ final class SyslogEncoder implements LogEncoder {
     private final String hostname;
     private final ZoneId zone;
 
-    /** @param counted whether each message says how long it is, as RFC 5425 wants it over TLS */
+    /** @param counted whether messages have a length prefix, as RFC 5425 requires for TLS */
     SyslogEncoder(Format form, int facility, boolean counted, String tag, String hostname, ZoneId zone) {
         this.form = form;
         this.facility = facility;

@@ -34,11 +34,11 @@ public final class SyslogForwarder implements AutoCloseable {
     private final ForwardedLog log;
 
     /**
-     * Makes the way to a syslog; it is used when there is something to send.
+     * Creates a forwarder that connects on first use.
      *
      * @param address such as {@code unixgram:///dev/log} or {@code udp://logs.home:514}
-     * @param program what the lines are of
-     * @throws EngineException INVALID when the address has no form that is known
+     * @param program the syslog tag
+     * @throws EngineException INVALID if the address is malformed
      */
     public SyslogForwarder(String address, String hostname, String program) {
         LogServer server = server(address);
@@ -58,9 +58,9 @@ public final class SyslogForwarder implements AutoCloseable {
     }
 
     /**
-     * Returns the address when it has a form that is known.
+     * Validates and returns the address.
      *
-     * @throws IllegalArgumentException when it has none
+     * @throws IllegalArgumentException if it is malformed
      */
     public static String validateAddress(String address) {
         try {
@@ -77,7 +77,7 @@ public final class SyslogForwarder implements AutoCloseable {
                 LogConfig.newBuilder().putConfig("syslog-address", address).build());
     }
 
-    /** Sends a line; returns at once. */
+    /** Queues a line without blocking. */
     public void send(Instant time, String line) {
         try {
             log.write(List.of(new LogLine(OutputStreamKind.STDOUT, time, ByteString.copyFromUtf8(line))));
@@ -86,7 +86,7 @@ public final class SyslogForwarder implements AutoCloseable {
         }
     }
 
-    /** Ends when what waits was sent, or after {@value #END_SECONDS} seconds. */
+    /** Waits up to {@value #END_SECONDS} seconds for queued lines to be sent. */
     @Override
     public void close() throws IOException {
         log.close();

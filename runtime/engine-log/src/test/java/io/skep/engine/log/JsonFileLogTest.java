@@ -197,7 +197,7 @@ final class JsonFileLogTest {
                 });
                 for (int i = 0; i < 300; i++) {
                     log.write(List.of(line(i)));
-                    // A follower that keeps up misses nothing, however often the file changes.
+                    // A follower that keeps up loses no lines across rotations.
                     assertThat(seen.poll(30, TimeUnit.SECONDS)).isEqualTo("line " + i);
                 }
                 log.containerStopped();
@@ -234,7 +234,7 @@ final class JsonFileLogTest {
 
     @Test
     void readsLinesLongerThanBuffer() throws Exception {
-        // Six bytes of JSON for each one of the text.
+        // Each of these bytes takes six bytes in JSON.
         String longest = "\u0001".repeat(LineSplitter.LINE_BYTES_MAX - 1) + "\n";
         try (JsonFileLog log = new JsonFileLog(path(), 0, 1, false, JsonFileLogTest::details)) {
             LogLine line = new LogLine(OutputStreamKind.STDOUT, START, ByteString.copyFromUtf8(longest));
@@ -282,7 +282,7 @@ final class JsonFileLogTest {
                 while (Files.size(path()) < 8000) {
                     log.write(List.of(line(number++)));
                 }
-                // There is no room to pack what is put aside, nor for the first line of the next file.
+                // There is no disk space to compress the rotated file, or for the first line of the next one.
                 LogLine lost = line(number);
                 assertThatThrownBy(() -> log.write(List.of(lost))).hasMessage("No space left on device");
                 assertThat(read(log, ALL)).isEqualTo(lines(0, number));
@@ -315,7 +315,7 @@ final class JsonFileLogTest {
             got.writeBytes(text);
             assertThat(text.length).isBetween(1, LineSplitter.LINE_BYTES_MAX);
             boolean whole = text[text.length - 1] == '\n';
-            // A character that goes on in the next piece begins there.
+            // A character that would be split moves to the next fragment.
             assertThat(whole || text.length > LineSplitter.LINE_BYTES_MAX - 4 || i == lines.size() - 1)
                     .isTrue();
             for (int at = 0; at < text.length - 1; at++) {

@@ -178,7 +178,7 @@ final class LogDriversTest {
                 .hasMessageStartingWith("journald is not enabled on this host");
     }
 
-    /** With the fields that Docker sends. */
+    /** The expected fields are those that Docker sends. */
     @Test
     void gelfIsCompressedAndChunked() throws Exception {
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
@@ -249,7 +249,7 @@ final class LogDriversTest {
         }
     }
 
-    /** In MessagePack, as its forward protocol has it. */
+    /** The forward protocol uses MessagePack. */
     @Test
     void fluentdGetsAnEventForEachLine() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -353,7 +353,7 @@ final class LogDriversTest {
                 "syslog-tls-ca-cert=" + directory.resolve("cert.pem"),
                 "syslog-format=rfc5424",
                 "tag=t");
-        // The first attempts may come before the server listens: the line waits.
+        // The line stays queued if the server is not listening yet.
         try (ContainerLog log = begun(container);
                 BufferedReader shown =
                         new BufferedReader(new InputStreamReader(server.getInputStream(), StandardCharsets.UTF_8))) {
@@ -380,7 +380,7 @@ final class LogDriversTest {
         }
     }
 
-    /** A journal of its own, in a place where only its process sees it as that of the machine. */
+    /** Runs a private journald in its own mount namespace. */
     @Test
     void journaldStoresLinesWithFields() throws Exception {
         Process journal = run(
@@ -472,7 +472,7 @@ final class LogDriversTest {
         try (ServerSocket server = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
                 Socket connection = server.accept()) {
             log.close();
-            // What was not dropped came in order, and is about as much as may wait.
+            // The surviving lines arrive in order, and roughly fill the buffer.
             assertThat(numbers(connection.getInputStream())).isSorted().hasSizeBetween(5_000, 15_000);
         }
     }

@@ -38,7 +38,7 @@ class SyslogForwarderTest {
         }
     }
 
-    /** More than is kept is sent to a syslog that is not there: a sender that waits would wait for good. */
+    /** Overflows the buffer while syslog is down; a blocking sender would hang forever. */
     @Test
     @Timeout(30)
     void neverBlocksWhenSyslogIsDown() throws Exception {

@@ -52,13 +52,13 @@ public final class Containerd implements AutoCloseable {
     /**
      * Opens a connection.
      *
-     * @param loops of the epoll kind: with others a unix socket loses data when one side closes first
+     * @param loops must use epoll: with other transports, a unix socket loses data when one side closes first
      */
     public Containerd(Path socket, String namespace, EventLoopGroup loops) {
         connection = NettyChannelBuilder.forAddress(new DomainSocketAddress(socket.toString()))
                 .eventLoopGroup(loops)
                 .channelType(EpollDomainSocketChannel.class)
-                // gRPC sets it for each connection, and Netty warns that this kind has no such option.
+                // gRPC sets this on every connection, and Netty warns that unix sockets do not support it.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
                 .overrideAuthority("localhost")
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
@@ -86,7 +86,7 @@ public final class Containerd implements AutoCloseable {
         return VersionGrpc.newBlockingStub(channel);
     }
 
-    /** Returns whether containerd can read its database. It tells its version even if it cannot. */
+    /** Returns whether containerd can read its database. A version request would succeed even if it cannot. */
     public boolean responds(Duration timeout) {
         try {
             var _ = ignoreNotFound(() -> containers()
@@ -114,7 +114,7 @@ public final class Containerd implements AutoCloseable {
         return ContentGrpc.newBlockingStub(channel);
     }
 
-    /** Returns the stub for uploads, which are a stream in both directions. */
+    /** Returns the stub for uploads, which use bidirectional streaming. */
     ContentGrpc.ContentBlockingV2Stub uploads() {
         return ContentGrpc.newBlockingV2Stub(channel);
     }
@@ -143,7 +143,7 @@ public final class Containerd implements AutoCloseable {
         }
     }
 
-    /** Returns an interceptor under which all that is made belongs to a lease, so that it is not collected. */
+    /** Returns an interceptor that adds created resources to a lease, protecting them from garbage collection. */
     public static ClientInterceptor withLease(String leaseId) {
         Metadata headers = new Metadata();
         headers.put(LEASE, leaseId);

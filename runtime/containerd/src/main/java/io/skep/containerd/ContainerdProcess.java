@@ -32,9 +32,8 @@ public final class ContainerdProcess implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * Parts of containerd that Kubernetes and others use, under their names in 1.x and in 2.x: some of them make
-     * sockets and folders that would meet those of another containerd. A version passes over the names that it does not
-     * know.
+     * Plugins for Kubernetes and other clients, by their 1.x and 2.x names. Some create sockets and directories that
+     * would conflict with another containerd. containerd ignores unknown names.
      */
     private static final List<String> UNUSED_PLUGINS = List.of(
             "io.containerd.grpc.v1.cri",
@@ -55,11 +54,11 @@ public final class ContainerdProcess implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Starts containerd, or takes over the one that a killed engine left.
+     * Starts containerd, or adopts the one left by a killed engine.
      *
-     * @param command the program
-     * @param data where images and snapshots are kept
-     * @param runtime where sockets and what else ends with the machine are kept
+     * @param command the containerd binary
+     * @param data directory for images and snapshots
+     * @param runtime directory for sockets and other state that does not survive a reboot
      */
     public ContainerdProcess(String command, Path data, Path runtime) throws IOException {
         this.command = command;
@@ -81,7 +80,7 @@ public final class ContainerdProcess implements AutoCloseable {
         return directory.resolve("containerd.log");
     }
 
-    /** Waits until containerd listens, or has had long enough for that. */
+    /** Waits for containerd's socket to appear; returns normally on timeout. */
     public void awaitSocket() throws IOException, InterruptedException {
         try (WatchService watch = directory.getFileSystem().newWatchService()) {
             directory.register(watch, StandardWatchEventKinds.ENTRY_CREATE);
@@ -115,7 +114,7 @@ public final class ContainerdProcess implements AutoCloseable {
                 """.formatted(root, state.resolve("state"), String.join("\", \"", UNUSED_PLUGINS), socket, socket);
     }
 
-    /** Returns the containerd of a former engine, if it lives. */
+    /** Returns the previous engine's containerd, if it is still running. */
     private @Nullable ProcessHandle findRunning() throws IOException {
         Path pidFile = directory.resolve("containerd.pid");
         if (!Files.exists(pidFile)) {
@@ -123,7 +122,7 @@ public final class ContainerdProcess implements AutoCloseable {
         }
         try {
             long pid = Long.parseLong(Files.readString(pidFile).strip());
-            // A pid may have been given to another program since.
+            // The pid may have been reused.
             byte[] line = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
             if (new String(line, StandardCharsets.UTF_8)
                     .contains(directory.resolve("containerd.toml").toString())) {
@@ -137,7 +136,7 @@ public final class ContainerdProcess implements AutoCloseable {
     }
 
     private ProcessHandle start() throws IOException {
-        // One that was killed leaves its socket.
+        // A killed containerd leaves a stale socket.
         Files.deleteIfExists(socket);
         ProcessBuilder builder = new ProcessBuilder(
                         command,
@@ -146,7 +145,7 @@ public final class ContainerdProcess implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
-        // It would tell the service manager that it is ready, which is for this process to say.
+        // Only the daemon may report readiness to systemd.
         builder.environment().remove("NOTIFY_SOCKET");
         // With these, crun passes the shim's descriptor 3 to each container as an activated socket.
         builder.environment().keySet().removeAll(List.of("LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES"));
@@ -195,7 +194,7 @@ public final class ContainerdProcess implements AutoCloseable {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    /** Ends containerd; waits up to 10 s before it is killed. */
+    /** Stops containerd, and kills it if it has not exited after 10 s. */
     @Override
     public void close() {
         ProcessHandle now;

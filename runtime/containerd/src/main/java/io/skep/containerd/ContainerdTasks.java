@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  * message.
  */
 public final class ContainerdTasks {
-    /** What is told of a process whose end nobody saw: as if it had been killed. */
+    /** Reported for a process whose exit was not observed; the same as for SIGKILL. */
     private static final int LOST_EXIT_CODE = 137;
 
-    /** What containerd says when a shim went away under a call. */
+    /** containerd's error when a shim exits during a call. */
     private static final String SHIM_CLOSED = "ttrpc: closed";
 
     private static final Duration RETRY = Duration.ofMillis(200);
@@ -50,13 +50,13 @@ public final class ContainerdTasks {
     private final Containerd containerd;
     private final Duration timeout;
 
-    /** @param patience how long the program that runs containers may take for one call */
+    /** @param patience timeout for each call to the OCI runtime */
     public ContainerdTasks(Containerd containerd, Duration patience) {
         this.containerd = containerd;
         this.timeout = patience;
     }
 
-    /** Containerd passes the deadline on: with it the shim kills a runtime that hangs, in a hook for instance. */
+    /** containerd propagates the deadline, so the shim kills a runtime that hangs, for example in a hook. */
     private TasksGrpc.TasksBlockingStub tasks() {
         return containerd.tasks().withDeadlineAfter(timeout);
     }
@@ -80,9 +80,9 @@ public final class ContainerdTasks {
     }
 
     /**
-     * Makes the first process, which waits until it is started; returns its pid.
+     * Creates the init process without starting it, and returns its pid.
      *
-     * @param options for the shim in place of the container's, or null
+     * @param options shim options that override the container's, or null
      */
     public int create(String id, List<Mount> rootfs, Streams streams, @Nullable Any options) {
         CreateTaskRequest.Builder request = CreateTaskRequest.newBuilder()
@@ -98,7 +98,7 @@ public final class ContainerdTasks {
         return call(() -> tasks().create(request.build()).getPid());
     }
 
-    /** Makes one more process, which waits until it is started. */
+    /** Creates an exec process without starting it. */
     public void exec(String id, String execId, Any process, Streams streams) {
         call(() -> tasks().exec(ExecProcessRequest.newBuilder()
                 .setContainerId(id)
@@ -120,7 +120,7 @@ public final class ContainerdTasks {
                 .getPid());
     }
 
-    /** Waits for the end of a process, also across restarts of containerd. */
+    /** Waits for a process to exit, even across containerd restarts. */
     public Exit await(String id, String execId) throws InterruptedException {
         // Most exec processes are short, and cheaper to await on a connection of their own; see UnaryChannel.
         for (boolean direct = !execId.isEmpty(); ; direct = false) {
@@ -145,7 +145,6 @@ public final class ContainerdTasks {
         }
     }
 
-    /** Returns a process, or nothing when containerd does not know it. */
     public Optional<Process> get(String id, String execId) {
         GetRequest request =
                 GetRequest.newBuilder().setContainerId(id).setExecId(execId).build();
@@ -156,7 +155,7 @@ public final class ContainerdTasks {
     /**
      * Sends a signal.
      *
-     * @return false when the process is over
+     * @return false if the process has exited
      */
     public boolean kill(String id, String execId, int signal, boolean all) {
         return unlessGone(() -> tasks().kill(KillRequest.newBuilder()
@@ -167,7 +166,7 @@ public final class ContainerdTasks {
                 .build()));
     }
 
-    /** Forgets the first process, which must be over, and lets its shim go; one that is gone is no error. */
+    /** Deletes the exited init process and releases its shim. A missing task is ignored. */
     public void delete(String id) {
         unlessGone(() ->
                 tasks().delete(DeleteTaskRequest.newBuilder().setContainerId(id).build()));
@@ -180,7 +179,7 @@ public final class ContainerdTasks {
                 .build()));
     }
 
-    /** Closes the standard input of a process for good. */
+    /** Permanently closes the stdin of a process. */
     public void closeInput(String id, String execId) {
         unlessGone(() -> tasks().closeIO(CloseIORequest.newBuilder()
                 .setContainerId(id)
@@ -230,7 +229,7 @@ public final class ContainerdTasks {
         }
     }
 
-    /** A shim goes when its processes are over, so one that has just hung up is as gone as one nobody knows. */
+    /** A shim exits with its last process, so a closed shim connection is treated like NOT_FOUND. */
     private <T> boolean unlessGone(Supplier<T> call) {
         try {
             return Containerd.ignoreNotFound(call).isPresent();
@@ -243,7 +242,7 @@ public final class ContainerdTasks {
     }
 
     private EngineException translate(StatusRuntimeException e) {
-        // Containerd may say so in its own words a moment before this side does.
+        // containerd may report the timeout just before the client's deadline expires.
         if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
                 || String.valueOf(e.getStatus().getDescription()).contains("context deadline exceeded")) {
             return EngineException.internal(

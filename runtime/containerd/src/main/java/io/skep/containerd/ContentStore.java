@@ -46,12 +46,11 @@ public final class ContentStore {
         this.containerd = containerd;
     }
 
-    /** Whether the blob is there. */
     public boolean has(String digest) {
         return info(digest).isPresent();
     }
 
-    /** Returns size and labels of a blob, if it is there. */
+    /** Returns the size and labels of a blob, if it exists. */
     public Optional<Info> info(String digest) {
         InfoRequest request = InfoRequest.newBuilder().setDigest(digest).build();
         Optional<Info> info = Containerd.ignoreNotFound(
@@ -60,7 +59,7 @@ public final class ContentStore {
         return info.isPresent() && dropIfLost(digest) ? Optional.empty() : info;
     }
 
-    /** Deletes the record of a blob whose file a power cut took, as it would keep the blob from being stored again. */
+    /** Deletes the record of a blob whose file was lost in a power cut, so that the blob can be stored again. */
     private boolean dropIfLost(String digest) {
         if (!containerd.blobFiles().isMissing(digest)) {
             return false;
@@ -83,7 +82,7 @@ public final class ContentStore {
         return true;
     }
 
-    /** Returns the digests of all blobs that are there, with their sizes in bytes. */
+    /** Returns the sizes of all stored blobs in bytes, by digest. */
     public Map<String, Long> sizes() {
         Map<String, Long> sizes = new HashMap<>();
         Iterator<ListContentResponse> parts = containerd.content().list(ListContentRequest.getDefaultInstance());
@@ -97,7 +96,7 @@ public final class ContentStore {
         return sizes;
     }
 
-    /** Adds labels to a blob; those it has stay. */
+    /** Adds labels to a blob, preserving its other labels. */
     public void label(String digest, Map<String, String> labels) {
         FieldMask.Builder mask = FieldMask.newBuilder();
         labels.keySet().forEach(key -> mask.addPaths("labels." + key));
@@ -109,12 +108,12 @@ public final class ContentStore {
                         .build());
     }
 
-    /** Returns how much of an upload is there already, in bytes; 0 when there is none. */
+    /** Returns the number of bytes uploaded so far, or 0 if the upload does not exist. */
     public long uploadedBytes(String reference) {
         return findUpload(reference).orElse(0L);
     }
 
-    /** Returns how much of an upload is there already, in bytes, if it exists. */
+    /** Returns the number of bytes uploaded so far, if the upload exists. */
     public Optional<Long> findUpload(String reference) {
         StatusRequest request = StatusRequest.newBuilder().setRef(reference).build();
         return Containerd.ignoreNotFound(() -> containerd.content().status(request))
@@ -122,14 +121,14 @@ public final class ContentStore {
     }
 
     /**
-     * Takes in a blob.
+     * Stores a blob.
      *
-     * @param reference names the upload, for one that breaks off to be taken up again
-     * @param offset where the bytes of {@code in} belong; what {@link #uploadedBytes} said
-     * @param size of the whole blob, in bytes
-     * @param labels kept with the blob; containerd's collector follows some of them
-     * @param lease keeps the blob from being collected until something refers to it
-     * @throws IOException when the bytes cannot be read, are not those of the digest, or cannot be stored
+     * @param reference identifies the upload, so that it can be resumed
+     * @param offset position of {@code in} within the blob, from {@link #uploadedBytes}
+     * @param size total blob size in bytes
+     * @param labels stored with the blob; some are references for containerd's garbage collector
+     * @param lease protects the blob from garbage collection until it is referenced
+     * @throws IOException if the data cannot be read or stored, or does not match the digest
      */
     public void write(
             String reference,
@@ -160,11 +159,11 @@ public final class ContentStore {
     /** Produces the bytes of a blob. */
     @FunctionalInterface
     public interface Source {
-        /** Writes them, leaves the stream open, and returns the labels of the blob. */
+        /** Writes the blob without closing the stream, and returns its labels. */
         Map<String, String> write(OutputStream out) throws IOException;
     }
 
-    /** Takes in a blob whose digest is not known before. */
+    /** Stores a blob whose digest is not known in advance. */
     public StoredBlob write(String reference, InputStream in, Lease lease) throws IOException, InterruptedException {
         return write(reference, lease, out -> {
             in.transferTo(out);
@@ -172,14 +171,14 @@ public final class ContentStore {
         });
     }
 
-    /** Takes in a blob while it is made. */
+    /** Stores a blob as {@code source} produces it. */
     public StoredBlob write(String reference, Lease lease, Source source) throws IOException, InterruptedException {
         try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), 0)) {
             Map<String, String> labels = source.write(upload);
             StoredBlob stored = new StoredBlob(upload.digest(), upload.sizeBytes());
             // A record whose file is lost would make containerd discard the upload; this drops it.
             var _ = info(stored.digest());
-            // A blob that is there already is not the lease's by the upload alone, and may be collected at this moment.
+            // An upload does not add an existing blob to the lease, so it could be garbage-collected concurrently.
             lease.addContent(stored.digest());
             upload.commit(stored.digest(), stored.size(), labels);
             return stored;
@@ -189,11 +188,11 @@ public final class ContentStore {
     }
 
     /**
-     * Takes in a part of a blob that is not whole yet; without bytes too, from then on the upload is known.
+     * Appends a chunk to an upload. Even an empty chunk creates the upload.
      *
-     * @param reference names the upload
-     * @param offset where the bytes belong; what {@link #uploadedBytes} said
-     * @return where they end
+     * @param reference identifies the upload
+     * @param offset position of the chunk, from {@link #uploadedBytes}
+     * @return the offset after the chunk
      */
     public long append(String reference, long offset, InputStream in, Lease lease)
             throws IOException, InterruptedException {
@@ -208,12 +207,12 @@ public final class ContentStore {
     }
 
     /**
-     * Makes a blob of what was taken in.
+     * Commits an upload as a blob.
      *
-     * @throws IOException when it has another digest
+     * @throws IOException if the digest does not match
      */
     public void commit(String reference, String digest, Lease lease) throws IOException, InterruptedException {
-        // One that is there already is not the lease's by the upload alone.
+        // An upload does not add an existing blob to the lease.
         lease.addContent(digest);
         if (has(digest)) {
             abort(reference);
@@ -231,7 +230,7 @@ public final class ContentStore {
         return WriteContentRequest.newBuilder().setRef(reference);
     }
 
-    /** Sends all that there is; what came before the source broke off is kept for the next try. */
+    /** Uploads the whole stream. If reading fails, the partial upload is preserved for a retry. */
     private static void send(InputStream in, ContentUpload upload) throws IOException {
         try {
             in.transferTo(upload);
@@ -252,7 +251,7 @@ public final class ContentStore {
             throw new InterruptedException(e.getMessage());
         }
         if (isRejection(e, Status.Code.FAILED_PRECONDITION)) {
-            // What was sent is wrong for good: the next try must begin anew.
+            // The uploaded data is invalid, so a retry must start from the beginning.
             abort(reference);
         }
         return e;
@@ -274,16 +273,16 @@ public final class ContentStore {
         }
     }
 
-    /** Forgets an upload. */
+    /** Discards an upload. */
     public void abort(String reference) {
         AbortRequest request = AbortRequest.newBuilder().setRef(reference).build();
         var _ = Containerd.ignoreNotFound(() -> containerd.content().abort(request));
     }
 
     /**
-     * Returns a small blob as a whole.
+     * Reads a small blob into memory.
      *
-     * @param max bytes, more are refused
+     * @param max size limit in bytes; a larger blob is an error
      */
     public byte[] read(String digest, int max) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -304,12 +303,12 @@ public final class ContentStore {
         return out.toByteArray();
     }
 
-    /** Returns the first bytes of a blob, fewer if it has not as many. */
+    /** Returns up to {@code length} bytes from the start of a blob. */
     public byte[] readPrefix(String digest, int length) throws IOException {
         return read(digest, 0, length);
     }
 
-    /** Returns bytes of a blob from an offset on, fewer if it ends before. */
+    /** Returns up to {@code length} bytes of a blob, starting at {@code offset}. */
     public byte[] read(String digest, long offset, int length) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         copyRange(digest, offset, length, out);
@@ -333,7 +332,6 @@ public final class ContentStore {
         }
     }
 
-    /** Writes some bytes of a blob to a stream. */
     public void copyRange(String digest, long offset, long length, OutputStream out) throws IOException {
         if (length > 0) {
             copy(
@@ -347,7 +345,7 @@ public final class ContentStore {
     }
 
     private void copy(ReadContentRequest request, OutputStream out) throws IOException {
-        // Without it a reader that gives up would leave the call, and what waits in it, behind.
+        // Without cancellation, an aborted read would leak the call and its buffers.
         Context.CancellableContext context = Context.current().withCancellation();
         Context before = context.attach();
         try {

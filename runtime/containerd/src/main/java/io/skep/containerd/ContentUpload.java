@@ -45,10 +45,10 @@ final class ContentUpload extends OutputStream {
     }
 
     /**
-     * Begins a call.
+     * Opens the upload stream.
      *
-     * @param whole what each piece says of the blob
-     * @param offset where the first bytes belong
+     * @param whole request fields that are sent with every chunk
+     * @param offset position of the first byte within the blob
      */
     ContentUpload(Containerd containerd, ClientInterceptor lease, WriteContentRequest.Builder whole, long offset) {
         this.call = containerd.uploads().withInterceptors(lease).write();
@@ -91,7 +91,7 @@ final class ContentUpload extends OutputStream {
         return reportedDigest;
     }
 
-    /** Makes a blob of all that came, which is on disk on return; one that is there already is no failure. */
+    /** Commits the upload and syncs it to disk. Succeeds if the blob already exists. */
     void commit(String digest, long sizeBytes, Map<String, String> labels) throws IOException {
         try {
             send(
@@ -109,7 +109,10 @@ final class ContentUpload extends OutputStream {
         files.sync();
     }
 
-    /** Leaves what came for a later call to go on with. Cut off, containerd would still have it open then. */
+    /**
+     * Closes the stream cleanly so that a later call can resume. After a cancellation, containerd would still have the
+     * upload open.
+     */
     void pause() throws IOException {
         send(template.toBuilder().setAction(chunk.isEmpty() ? WriteAction.STAT : WriteAction.WRITE), true);
     }
@@ -119,7 +122,7 @@ final class ContentUpload extends OutputStream {
         sentBytes = sizeBytes();
         chunk = ByteString.EMPTY;
         try {
-            // When the call has ended, reading says why.
+            // If the call has failed, the next read reports the cause.
             var _ = call.write(request.build());
             if (isLast) {
                 call.halfClose();
@@ -132,7 +135,7 @@ final class ContentUpload extends OutputStream {
                 awaitResponse();
             }
             if (isLast) {
-                // The end of the call: unread, it would be left behind with its memory.
+                // Read the end of the stream, or the call leaks memory.
                 var _ = call.read();
             }
         } catch (StatusException e) {

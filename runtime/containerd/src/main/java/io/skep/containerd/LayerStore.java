@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * commits. {@link LayerVerifier} repairs layers that were damaged anyway.
  */
 public final class LayerStore {
-    /** The label of a packed layer that holds its digest without compression. */
+    /** The label that holds a compressed layer's diff ID. */
     public static final String UNCOMPRESSED = "containerd.io/uncompressed";
 
     private static final Logger LOG = LoggerFactory.getLogger(LayerStore.class);
@@ -65,9 +65,9 @@ public final class LayerStore {
     }
 
     /**
-     * Takes the snapshots of one snapshotter.
+     * Creates a store for one snapshotter.
      *
-     * @param snapshotter overlayfs, or native where there is no overlayfs
+     * @param snapshotter overlayfs, or native if overlayfs is unavailable
      */
     public LayerStore(Containerd containerd, String snapshotter) {
         this.containerd = containerd;
@@ -92,7 +92,7 @@ public final class LayerStore {
         }
     }
 
-    /** Returns overlayfs where containerd can use it, which needs a fitting file system, else native, which copies. */
+    /** Returns overlayfs if the backing file system supports it, and otherwise native, which copies layers. */
     public static String usableSnapshotter(Containerd containerd) {
         LayerStore overlay = new LayerStore(containerd, "overlayfs");
         try {
@@ -106,9 +106,7 @@ public final class LayerStore {
         }
     }
 
-    /**
-     * Returns the name of the topmost snapshot of layers with these uncompressed digests, or the empty name for none.
-     */
+    /** Returns the chain ID of these layers, which names their top snapshot; empty for no layers. */
     public static String chainId(List<String> diffIds) {
         String chain = "";
         for (String diffId : diffIds) {
@@ -131,12 +129,12 @@ public final class LayerStore {
     }
 
     /**
-     * Unpacks the layers that are not there yet.
+     * Unpacks the layers that have no snapshot yet.
      *
-     * @param layers the packed layers, lowest first; they must be in the content store
-     * @param diffIds their digests without compression, in the same order
-     * @return the chain id of all of them
-     * @throws IOException when a layer is damaged or is not the one that the image names
+     * @param layers layer blobs in the content store, lowest first
+     * @param diffIds their uncompressed digests, in the same order
+     * @return the chain ID of the top layer
+     * @throws IOException if a layer is corrupt or does not match its diff ID
      */
     public String unpack(List<Descriptor> layers, List<String> diffIds, Lease lease) throws IOException {
         if (layers.size() != diffIds.size()) {
@@ -160,15 +158,15 @@ public final class LayerStore {
     }
 
     /**
-     * Unpacks one layer, unless it is there.
+     * Unpacks one layer unless its snapshot exists.
      *
-     * @param index of the layer; those below it must be there
+     * @param index position of the layer; all lower layers must be unpacked
      */
     public void unpack(Descriptor layer, List<String> diffIds, int index, Lease lease) throws IOException {
         unpack(layer, diffIds, index, null, lease);
     }
 
-    /** Unpacks one layer, unless it is there, from its staged files if it has any that fit. */
+    /** Unpacks one layer unless its snapshot exists, using its staged files if possible. */
     public void unpack(Descriptor layer, List<String> diffIds, int index, @Nullable StagedLayer staged, Lease lease)
             throws IOException {
         unpack(
@@ -181,10 +179,10 @@ public final class LayerStore {
     }
 
     /**
-     * Makes a snapshot of one layer, unless it is there; the lease keeps it in either case.
+     * Unpacks one layer unless its snapshot exists, and adds the snapshot to the lease in either case.
      *
-     * @param diffId digest of the layer without compression
-     * @param parent name of the snapshot below, or the empty name
+     * @param diffId digest of the uncompressed layer
+     * @param parent name of the parent snapshot, or empty
      */
     public void unpack(Descriptor layer, String diffId, String parent, String name, Lease lease) throws IOException {
         unpack(layer, diffId, parent, name, null, lease);
@@ -231,11 +229,11 @@ public final class LayerStore {
     }
 
     private void verify(String name, Descriptor layer) {
-        // A build may name a layer that was never packed.
+        // A layer from a build may have no blob.
         verifier.verify(name, _ -> Optional.of(layer).filter(_ -> new ContentStore(containerd).has(layer.getDigest())));
     }
 
-    /** Extracts a layer into a snapshot, and returns its digest without compression. */
+    /** Extracts a layer into a snapshot, and returns its diff ID. */
     String apply(Descriptor layer, List<Mount> mounts, Lease lease) {
         return containerd
                 .diff()
@@ -261,7 +259,7 @@ public final class LayerStore {
                         .build());
     }
 
-    /** Syncs what was written to a snapshot and gives it its own name: from now on others may lie on top of it. */
+    /** Syncs an active snapshot and commits it as {@code name}, so that it can be the parent of others. */
     public void commit(String key, String name, Lease lease) throws IOException {
         lease.addSnapshot(snapshotter, name);
         commit(containerd.snapshots().withInterceptors(lease.interceptor()), key, name, mounts(key));
@@ -297,12 +295,12 @@ public final class LayerStore {
                 .orElse(0L);
     }
 
-    /** Makes the file system that a container may write, on top of the layers. */
+    /** Creates a container's writable snapshot on top of {@code parent}. */
     public List<Mount> prepare(String key, String parent) {
         return prepare(containerd.snapshots(), key, parent);
     }
 
-    /** Makes a file system that may be written and that ends with a lease, unless it is committed. */
+    /** Creates a writable snapshot that is removed with the lease unless it is committed. */
     public List<Mount> prepare(String key, String parent, ClientInterceptor lease) {
         return prepare(containerd.snapshots().withInterceptors(lease), key, parent);
     }
@@ -324,7 +322,7 @@ public final class LayerStore {
      */
     public record Diff(String digest, long sizeBytes, String diffId) {}
 
-    /** Makes a layer of what was changed in a snapshot. */
+    /** Creates a layer from a snapshot's changes. */
     public Diff diff(String key, ClientInterceptor lease) throws IOException {
         String view = "change-" + UUID.randomUUID() + "-" + key;
         try {
@@ -357,7 +355,7 @@ public final class LayerStore {
         }
     }
 
-    /** Makes layers readable as one file system, which ends with a lease. */
+    /** Creates a read-only snapshot that is removed with the lease. */
     public List<Mount> view(String key, String parent, ClientInterceptor lease) {
         return containerd
                 .snapshots()
@@ -370,7 +368,7 @@ public final class LayerStore {
                 .getMountsList();
     }
 
-    /** An upper layer can be mounted for writing only once: here it becomes the topmost of those below. */
+    /** An upperdir can be mounted writable only once, so this turns it into the topmost lowerdir. */
     private static Mount readOnly(Mount mount) {
         if (!mount.getType().equals("overlay")) {
             return mount.toBuilder()
@@ -396,13 +394,12 @@ public final class LayerStore {
         return mount.toBuilder().clearOptions().addAllOptions(options).build();
     }
 
-    /** Returns how a snapshot is mounted, after {@linkplain #verify verifying} the layers below it. */
+    /** Returns a snapshot's mounts after {@linkplain #verify verifying} its parents. */
     public List<Mount> verifiedMounts(String key) {
         verify(parent(key));
         return mounts(key);
     }
 
-    /** Returns how a snapshot is mounted. */
     public List<Mount> mounts(String key) {
         return containerd
                 .snapshots()
@@ -413,7 +410,7 @@ public final class LayerStore {
                 .getMountsList();
     }
 
-    /** Returns the name of the snapshot below, or the empty name. */
+    /** Returns the name of the parent snapshot, or an empty string. */
     public String parent(String key) {
         return find(key).map(Info::getParent).orElse("");
     }
@@ -422,7 +419,7 @@ public final class LayerStore {
         return snapshotter;
     }
 
-    /** Returns the layers below that of an overlay, the topmost first; none for another kind of mount. */
+    /** Returns an overlay's lower directories, topmost first; empty for other mount types. */
     public static List<Path> lowerDirectories(Mount mount) {
         return mount.getOptionsList().stream()
                 .filter(option -> option.startsWith(LOWER))
@@ -431,7 +428,7 @@ public final class LayerStore {
                 .toList();
     }
 
-    /** Returns the folder that holds what is written to a snapshot. */
+    /** Returns the directory that receives a snapshot's writes. */
     public static Path upperDirectory(Mount mount) {
         return Path.of(mount.getOptionsList().stream()
                 .filter(option -> option.startsWith(UPPER))
@@ -441,7 +438,7 @@ public final class LayerStore {
     }
 
     /**
-     * Removes a snapshot that was prepared for writing, also one that has filled the disk: containerd writes to two
+     * Removes a writable snapshot even if it has filled the disk. containerd alone cannot, because it writes to two
      * databases before it deletes a file.
      */
     public void discard(String key) {
@@ -460,7 +457,7 @@ public final class LayerStore {
         remove(key);
     }
 
-    /** Removes a snapshot; one that is gone already is no error. */
+    /** Removes a snapshot if it exists. */
     public void remove(String key) {
         RemoveSnapshotRequest request = RemoveSnapshotRequest.newBuilder()
                 .setSnapshotter(snapshotter)

@@ -42,7 +42,7 @@ final class LayerVerifier {
     private final List<ReentrantLock> locks =
             Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
 
-    /** The snapshots that were checked, and whether they are intact; false means that it could not be found out. */
+    /** Results by snapshot name: true if intact, false if the check was inconclusive. */
     private final Map<String, Boolean> checked = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true) {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
@@ -55,7 +55,7 @@ final class LayerVerifier {
         this.layers = layers;
     }
 
-    /** Syncs the files of a snapshot, and returns the labels that say so. */
+    /** Syncs the files of a snapshot, and returns the labels that mark it as synced. */
     static Map<String, String> sync(Path directory) throws IOException {
         DiskSync.fileSystem(directory);
         return Map.of(LABEL, SnapshotRepair.summary(directory) + " " + directory);

@@ -38,9 +38,9 @@ public final class Lease {
     }
 
     /**
-     * Begins a lease.
+     * Creates a lease.
      *
-     * @param purpose attempts at the same thing have the same one
+     * @param purpose the same for all attempts at one operation
      */
     public static Lease create(Containerd containerd, String purpose, Instant now) {
         String id = "skep-" + UUID.randomUUID();
@@ -53,17 +53,17 @@ public final class Lease {
                                 now.plus(LIFETIME)
                                         .truncatedTo(ChronoUnit.SECONDS)
                                         .toString())
-                        // A label must not be long, and a purpose may be.
+                        // Hashed because labels are limited in length.
                         .putLabels(PURPOSE, hash(purpose))
                         .build());
         return new Lease(containerd, id);
     }
 
     /**
-     * Begins a lease that lasts until it is ended, and keeps what it names and nothing that this refers to.
+     * Creates a lease without expiry. It is flat: it protects its resources, but not those that they reference.
      *
-     * @param id its name; one that is there is taken over
-     * @param labels what it is for
+     * @param id an existing lease with this ID is reused
+     * @param labels describe the purpose of the lease
      */
     public static Lease permanent(Containerd containerd, String id, Map<String, String> labels) {
         try {
@@ -82,7 +82,7 @@ public final class Lease {
         return new Lease(containerd, id);
     }
 
-    /** Returns the values that a label has in all leases that have it, by the ids of these. */
+    /** Returns the values of a label, by lease ID. */
     public static Map<String, String> findByLabel(Containerd containerd, String label) {
         Map<String, String> found = new HashMap<>();
         containerd
@@ -102,17 +102,17 @@ public final class Lease {
         return Digests.of(purpose.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns what puts calls under this lease. */
+    /** Returns an interceptor that runs calls under this lease. */
     public ClientInterceptor interceptor() {
         return Containerd.withLease(id);
     }
 
-    /** Keeps a content that is there; look afterwards whether it still is. */
+    /** Protects a blob. The caller must check afterwards that it still exists. */
     public void addContent(String digest) {
         add(digest, "content");
     }
 
-    /** Keeps a snapshot that is there, and those below it; look afterwards whether it still is. */
+    /** Protects a snapshot and its parents. The caller must check afterwards that it still exists. */
     public void addSnapshot(String snapshotter, String name) {
         add(name, "snapshots/" + snapshotter);
     }
@@ -126,18 +126,18 @@ public final class Lease {
     }
 
     /**
-     * Ends the lease: what nothing refers to may go.
+     * Releases the lease, so that unreferenced resources can be garbage-collected.
      *
-     * @param now whether it goes before this returns
+     * @param now whether to collect them synchronously
      */
     public void release(boolean now) {
         release(id, now);
     }
 
     /**
-     * Ends this and all leases that earlier attempts at the same thing left.
+     * Releases all leases with this purpose, including those of earlier attempts.
      *
-     * @param now whether what nothing refers to goes before this returns
+     * @param now whether to collect unreferenced resources synchronously
      */
     public void releaseAll(String purpose, boolean now) {
         String wanted = hash(purpose);
@@ -146,7 +146,7 @@ public final class Lease {
                 .forEach(each -> release(each.getId(), now));
     }
 
-    /** Ends a lease by its name, if there is one. */
+    /** Releases a lease if it exists. */
     public static void release(Containerd containerd, String id) {
         DeleteRequest request = DeleteRequest.newBuilder().setId(id).build();
         var _ = Containerd.ignoreNotFound(() -> containerd.leases().delete(request));

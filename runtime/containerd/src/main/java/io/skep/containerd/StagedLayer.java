@@ -40,7 +40,7 @@ public final class StagedLayer implements AutoCloseable {
     private final Path directory;
     private final String diffId;
 
-    /** Relative paths. It may have more than those that the archive does not list. */
+    /** Relative paths of the directories without an archive entry. May include false positives. */
     private final List<Path> unlistedDirectories;
 
     private StagedLayer(LayerStore layers, String key, Path directory, String diffId, List<Path> unlistedDirectories) {
@@ -51,7 +51,7 @@ public final class StagedLayer implements AutoCloseable {
         this.unlistedDirectories = unlistedDirectories;
     }
 
-    /** Extracts a layer. After a failure it returns nothing, and leaves the error to the extraction in order. */
+    /** Extracts a layer. Returns empty on failure, leaving the sequential extraction to report the error. */
     public static Optional<StagedLayer> extract(LayerStore layers, Descriptor layer, Lease lease) {
         if (!layers.snapshotter().equals("overlayfs")) {
             return Optional.empty();
@@ -77,7 +77,7 @@ public final class StagedLayer implements AutoCloseable {
         }
     }
 
-    /** A listed directory has the archive's time, and any other that of the extraction. */
+    /** A directory with an archive entry has that entry's mtime; any other has the time of extraction. */
     private static List<Path> modifiedSince(Path root, Instant start) throws IOException {
         try (Stream<Path> found = Files.find(
                 root,

@@ -64,9 +64,9 @@ final class UnaryChannel extends Channel implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Makes a channel to a unix socket.
+     * Creates a channel to a unix socket.
      *
-     * @param others carries the other calls
+     * @param others the fallback channel
      */
     UnaryChannel(SocketAddress address, int answerBytesMax, Channel others, ScheduledExecutorService timer) {
         this.address = address;
@@ -109,7 +109,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
 
         @Override
         public void request(int messages) {
-            // There is one answer, and it is asked for as soon as there is a request.
+            // No flow control: the single response is read as soon as the request is sent.
         }
 
         @Override
@@ -157,7 +157,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
         }
     }
 
-    /** Returns the answer to a call, or null when the request is too large for a connection. */
+    /** Returns the response, or null if the request exceeds the flow-control window. */
     private @Nullable Response exchange(
             MethodDescriptor<?, ?> method, @Nullable Deadline deadline, Metadata headers, byte[] message) {
         Map<String, String> metadata = new LinkedHashMap<>();
@@ -198,7 +198,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
                 return answer;
             } catch (UnprocessedException e) {
                 discard(connection);
-                // One that was kept may be of a containerd that is gone.
+                // Retry only for a pooled connection, whose containerd may have exited.
                 if (kept == null) {
                     return new Response(unavailable(e));
                 }
@@ -269,7 +269,7 @@ final class UnaryChannel extends Channel implements AutoCloseable {
         }
     }
 
-    /** Ends all calls. */
+    /** Aborts all calls. */
     @Override
     public void close() {
         closed = true;

@@ -82,16 +82,16 @@ final class UnaryConnection implements Closeable {
      * @param message empty if the call failed
      */
     record Response(Status status, InputStream message) {
-        /** That of a call that failed. */
+        /** Creates the response to a failed call. */
         Response(Status status) {
             this(status, InputStream.nullInputStream());
         }
     }
 
     /**
-     * Connects.
+     * Opens a connection.
      *
-     * @param answerBytesMax a longer answer is an error
+     * @param answerBytesMax response size limit
      */
     UnaryConnection(SocketAddress address, int answerBytesMax) throws IOException {
         this.responseBytesMax = answerBytesMax;
@@ -116,17 +116,17 @@ final class UnaryConnection implements Closeable {
         return messageBytes + PREFIX_BYTES <= Math.min(window, streamWindow);
     }
 
-    /** Whether another call can be made here. */
+    /** Whether the connection can be reused. */
     boolean isUsable() {
         return !goAwayReceived && received < WINDOW_OPENED / 2 && stream < STREAM_ID_MAX && socket.isOpen();
     }
 
     /**
-     * Makes a call and waits for its answer.
+     * Sends a request and waits for the response.
      *
      * @param path service and method
-     * @param metadata sent with it; names in lower case
-     * @throws UnprocessedException when the other side has not begun with it
+     * @param metadata headers, with lower-case names
+     * @throws UnprocessedException if the server has not started to process the call
      */
     Response call(String path, Map<String, String> metadata, byte[] message) throws IOException {
         stream += 2;
@@ -148,7 +148,7 @@ final class UnaryConnection implements Closeable {
         try {
             write(out.flip());
         } catch (IOException e) {
-            // A unix socket says at once that nobody is there any more.
+            // A write to a unix socket fails immediately if the peer has closed it.
             throw e.getClass() == IOException.class ? new UnprocessedException(String.valueOf(e.getMessage()), e) : e;
         }
         return readResponse();
@@ -177,7 +177,7 @@ final class UnaryConnection implements Closeable {
         text(head, value);
     }
 
-    /** Writes a length in the form of RFC 7541, section 5.1, and what has it. */
+    /** Writes a string with its length prefix (RFC 7541, section 5.1). */
     private static void text(ByteArrayOutputStream head, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
         if (bytes.length < 0x7f) {
@@ -205,7 +205,7 @@ final class UnaryConnection implements Closeable {
         }
     }
 
-    // ---- answers
+    // ---- responses
 
     /** A response body: one message after a five-byte prefix. */
     private final class Body {
@@ -314,7 +314,7 @@ final class UnaryConnection implements Closeable {
                     }
                 }
                 default -> {
-                    // Types that are not known are passed over (RFC 9113, section 4.1).
+                    // Unknown frame types are ignored (RFC 9113, section 4.1).
                 }
             }
         }
@@ -366,7 +366,7 @@ final class UnaryConnection implements Closeable {
         CharSequence message = trailers.get("grpc-message");
         try {
             Status status = Status.fromCodeValue(Integer.parseInt(code.toString()));
-            // It is encoded as in an address, but for the plus sign.
+            // The message is percent-encoded, but a plus sign is literal.
             return message == null
                     ? status
                     : status.withDescription(
@@ -376,7 +376,7 @@ final class UnaryConnection implements Closeable {
         }
     }
 
-    /** Waits until so many bytes are there to be read. */
+    /** Blocks until at least {@code bytes} bytes are buffered. */
     private void fill(int bytes) throws IOException {
         if (in.remaining() >= bytes) {
             return;

@@ -19,14 +19,12 @@ public final class ContainerdFixture implements AutoCloseable {
         this(createTempDirectory());
     }
 
-    /**
-     * Returns a folder that is not in the temporary one of JUnit: /tmp may be an overlay, on which none can be made.
-     */
+    /** Avoids JUnit's temporary directory: /tmp may be an overlayfs, which cannot back another overlay. */
     public static Path createTempDirectory() throws IOException {
         return Files.createTempDirectory(Path.of("/var/tmp"), "skep-engine-test");
     }
 
-    /** @param folder is deleted in the end */
+    /** Takes ownership of the directory, and deletes it on close. */
     public ContainerdFixture(Path folder) throws IOException {
         this.directory = folder;
         process = new ContainerdProcess("containerd", folder.resolve("data"), folder.resolve("run"));

@@ -38,7 +38,7 @@ public final class PowerCutDisk implements AutoCloseable {
         run("mount", "-o", "loop,commit=600", disk(cuts).toString(), mount.toString());
     }
 
-    /** Saves what is on the disk now; later writes, such as those of stopping programs, are lost. */
+    /** Saves the current disk contents; later writes, such as those of exiting processes, are lost. */
     public void cut() throws IOException {
         run("cp", "--sparse=always", disk(cuts).toString(), disk(cuts + 1).toString());
     }

@@ -65,7 +65,7 @@ final class StagedLayerTest {
                 .directory("tmp", 01777)
                 .file("tmp/file", "3"));
 
-        // An extraction in order would fail.
+        // A fallback to sequential extraction would fail on this descriptor.
         Path files = unpack(lower, upper, Descriptor.getDefaultInstance());
 
         assertThat(files.resolve("etc/new")).hasContent("2");

@@ -64,7 +64,7 @@ class UnaryChannelTest {
     private Containerd containerd;
 
     private final class Images extends ImagesGrpc.ImagesImplBase {
-        /** Answers with as many bytes as it is asked for by name. */
+        /** Interprets the requested image name as the length of the name to return. */
         @Override
         public void get(GetImageRequest request, StreamObserver<GetImageResponse> answer) {
             answer.onNext(GetImageResponse.newBuilder()
@@ -81,7 +81,7 @@ class UnaryChannelTest {
             answer.onCompleted();
         }
 
-        /** Never answers. */
+        /** Never responds. */
         @Override
         public void delete(DeleteImageRequest request, StreamObserver<Empty> answer) {
             Context.current().addListener(context -> givenUp.complete(null), Runnable::run);
@@ -105,7 +105,7 @@ class UnaryChannelTest {
         serve(new Images());
     }
 
-    /** Each server removes its own socket when it ends, so that the path that is known leads to the newest. */
+    /** A server removes its socket when it stops, so each has its own, and a symlink points to the newest. */
     private void serve(BindableService service) throws IOException {
         Path own = directory.resolve("server-" + ++servers);
         Files.deleteIfExists(socket);
@@ -159,7 +159,7 @@ class UnaryChannelTest {
         assertThat(lengthOf(1)).isEqualTo(1);
     }
 
-    /** The windows of a connection are smaller than the larger ones and than the sum of the smaller ones. */
+    /** The large requests exceed the flow-control window, as does the sum of the small ones. */
     @Test
     void sendsRequestsOfAnySize() {
         for (int bytes : List.of(0, 16_370, 16_380, 40_000, 60_000, 60_000, 60_000, 3 << 20, 1)) {
@@ -215,7 +215,7 @@ class UnaryChannelTest {
                         failure -> assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE));
         serve(new Images());
         assertThat(lengthOf(2)).isEqualTo(2);
-        // In good order: it says that it goes before it does.
+        // A graceful shutdown, which the server announces first.
         Server old = server;
         serve(new Images());
         old.shutdown();

@@ -74,7 +74,7 @@ class UnaryConnectionTest {
                 .array();
     }
 
-    /** Headers without any packing. */
+    /** Encodes headers as uncompressed HPACK literals. */
     private static byte[] headers(String... namesAndValues) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (int i = 0; i < namesAndValues.length; i++) {
@@ -174,7 +174,7 @@ class UnaryConnectionTest {
         try {
             assertThat(answer(sent).message().readAllBytes()).hasSizeLessThanOrEqualTo(ANSWER_BYTES_MAX);
         } catch (IOException e) {
-            // That is how a connection says that it does not understand the other side.
+            // The expected result of a malformed response.
             assertThat(e.getMessage()).isNotEmpty();
         }
     }

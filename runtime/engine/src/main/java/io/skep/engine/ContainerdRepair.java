@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/** Tells from the log of the engine's own containerd how to get it to respond again. */
+/** Derives repair advice from the log of the managed containerd. */
 final class ContainerdRepair {
     static final String RESTART_DAEMON =
             "remove the cause, then restart the daemon; containers keep running\nsystemctl restart skepd";
@@ -15,7 +15,7 @@ final class ContainerdRepair {
     private static final String FULL_DISK = "no space left on device";
     private static final int TAIL_BYTES = 16 << 10;
 
-    /** What bbolt says about a damaged file. */
+    /** bbolt's errors for a corrupt file. */
     private static final Pattern DAMAGED =
             Pattern.compile("invalid database|checksum error|file size too small|panic: .*(page|freelist)");
 

@@ -152,7 +152,7 @@ public final class Engine implements AutoCloseable {
     private final CompletableFuture<Components> started = new CompletableFuture<>();
 
     /**
-     * Begins to start an engine.
+     * Starts an engine in the background.
      *
      * @throws EngineException UNAVAILABLE, with a suggested fix, if this host does not meet the requirements
      */
@@ -233,11 +233,12 @@ public final class Engine implements AutoCloseable {
 
     private void start() {
         try {
-            // Here and not in the constructor: gRPC and the ways into the C library are a fifth of the daemon's start.
+            // Not in the constructor: initializing gRPC and the libc bindings takes a fifth of the daemon's startup
+            // time.
             Connections opened =
                     new Connections(new Containerd(Path.of(socket), NAMESPACE, loops), new Pipes(executor));
             connections = opened;
-            // While containerd starts.
+            // Overlaps with containerd's startup.
             Runtimes usable = usableRuntimes();
             runtimes = usable;
             runtimeVersion = RuntimeVersion.of(usable.paths().getOrDefault(usable.defaultName(), ""));
@@ -245,7 +246,7 @@ public final class Engine implements AutoCloseable {
             Components made = assemble(usable, opened);
             made.volumes().retainMounts(made.containers().supposedToRun()::contains);
             made.containers().recover();
-            // After that: a program of a build may still run, and is stopped like any other.
+            // After recovery: a build container may still be running, and is stopped like any other.
             BuildWorkspace.removeStale(buildDirectory(), buildMounts(), made.containers(), made.store());
             cacheDirectories.removeIncomplete();
             started.complete(made);
@@ -275,7 +276,7 @@ public final class Engine implements AutoCloseable {
 
     private void awaitContainerd(Containerd containerd) throws IOException, InterruptedException {
         if (process != null) {
-            // gRPC waits for a second after a first attempt that failed.
+            // gRPC would back off for a second after a failed first attempt.
             process.awaitSocket();
         }
         while (true) {
@@ -304,7 +305,6 @@ public final class Engine implements AutoCloseable {
         return settings.dataRoot().resolve("engine").resolve("volumes");
     }
 
-    /** Puts the parts together. */
     private Components assemble(Runtimes usable, Connections opened) throws IOException {
         Containerd containerd = opened.containerd();
         Path root = settings.dataRoot().resolve("engine");
@@ -404,7 +404,7 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Asks containerd a question that it answers from its database, without waiting for the engine to start.
+     * Probes containerd with a database query, without waiting for the engine to start.
      *
      * @return the condition that describes the failure, if the engine cannot run containers now
      */
@@ -442,7 +442,6 @@ public final class Engine implements AutoCloseable {
                 new ContainerRecordStore(settings.dataRoot().resolve("engine").resolve("containers")));
     }
 
-    /** Returns what happens to the parts of the engine. */
     public EngineEvents events() {
         return events;
     }
@@ -474,7 +473,7 @@ public final class Engine implements AutoCloseable {
         return started().images();
     }
 
-    /** Begins to build an image; waits for the engine to start. */
+    /** Creates the workspace for one image build; waits for the engine to start. */
     public BuildWorkspace newBuildWorkspace() {
         Components now = started();
         try {
@@ -492,17 +491,13 @@ public final class Engine implements AutoCloseable {
         }
     }
 
-    /** Returns the layers and folders that are kept for builds. */
+    /** Returns the layers and directories in the build cache. */
     public List<BuildWorkspace.CacheRecord> buildCache() {
         return Stream.concat(layerCache().all().stream(), cacheDirectories.all().stream())
                 .toList();
     }
 
-    /**
-     * Forgets what is kept for builds and not used now.
-     *
-     * @return what is forgotten
-     */
+    /** Removes and returns the matching build cache entries that are not in use. */
     public List<BuildWorkspace.CacheRecord> pruneBuildCache(Predicate<BuildWorkspace.CacheRecord> unwanted) {
         return Stream.concat(cacheDirectories.prune(unwanted).stream(), layerCache().evict(unwanted).stream())
                 .toList();
@@ -530,7 +525,6 @@ public final class Engine implements AutoCloseable {
                 executor);
     }
 
-    /** Returns what the engine was started with. */
     public EngineSettings settings() {
         return settings;
     }
@@ -583,7 +577,7 @@ public final class Engine implements AutoCloseable {
         return started().networking().differences(given);
     }
 
-    /** Returns what the engine is made of, as far as it is known by now. */
+    /** Describes the engine without waiting for it to start; some fields are empty until then. */
     public EngineDescription description() {
         Components now = started.isDone() && !started.isCompletedExceptionally() ? started.join() : null;
         return new EngineDescription(
@@ -660,7 +654,7 @@ public final class Engine implements AutoCloseable {
         try {
             Components now = started.join();
             if (now.containers().isShuttingDown()) {
-                // No task is left, so the routing mesh and the overlay networks go too, and other nodes are told.
+                // No task is left, so remove the routing mesh and the overlay networks, and notify other nodes.
                 now.networks().cluster().leaveCluster();
             }
             now.networking().close();

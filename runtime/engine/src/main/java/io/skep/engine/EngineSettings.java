@@ -38,7 +38,7 @@ public record EngineSettings(
         long buildCacheBytes,
         Optional<Path> sharedVolumeRoot,
         List<Path> cdiSpecDirectories) {
-    /** Room for what builds keep, unless a user says otherwise. */
+    /** Default size limit of the build cache. */
     public static final long BUILD_CACHE_BYTES = 10L << 30;
 
     public EngineSettings {

@@ -3,7 +3,6 @@ package io.skep.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -16,8 +15,7 @@ import picocli.CommandLine;
 class ErrorReporterTest {
     @Test
     void removesRpcPrefix() {
-        Exception failure =
-                new DaemonClient.RequestException("rpc error: code = InvalidArgument desc = invalid role \"boss\"");
+        Exception failure = new IOException("rpc error: code = InvalidArgument desc = invalid role \"boss\"");
 
         assertThat(errorOutput(failure, Map.of())).isEqualTo("skep: invalid role \"boss\"\n");
     }
@@ -27,7 +25,7 @@ class ErrorReporterTest {
         assertThat(errorOutput(new IOException(new IOException("disk full")), Map.of()))
                 .isEqualTo("skep: disk full\n");
         assertThat(errorOutput(
-                        new DaemonClient.RequestException(
+                        new IOException(
                                 "failed to push: java.lang.NullPointerException\n\tat io.skep.Push.run(Push.java:7)"),
                         Map.of()))
                 .isEqualTo("skep: failed to push: internal error\n");

@@ -5,6 +5,7 @@ import io.skep.certs.api.CertificateDirectory;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,7 +68,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         private Enable(CommandContext terminal) {
             this.terminal = terminal;
@@ -75,7 +76,7 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            var _ = engine.post(PATH, Map.of("Enabled", true));
+            var _ = daemon.api().post(PATH, Map.of("Enabled", true));
             terminal.out()
                     .println("Access control is enabled. Users without a rule have no access; see \"skep access ls\".");
             return CommandLine.ExitCode.OK;
@@ -90,7 +91,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         private Disable(CommandContext terminal) {
             this.terminal = terminal;
@@ -98,7 +99,7 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            var _ = engine.post(PATH, Map.of("Enabled", false));
+            var _ = daemon.api().post(PATH, Map.of("Enabled", false));
             terminal.out()
                     .println("Access control is disabled. Every certificate that is not revoked has the admin role.");
             return CommandLine.ExitCode.OK;
@@ -117,7 +118,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Parameters(
                 index = "0",
@@ -168,13 +169,13 @@ public final class AccessCommand implements Runnable {
             rule.put("Labels", labels);
             rule.put("Nodes", nodes);
             rule.put("Allowed", allowed);
-            var _ = engine.post(PATH, Map.of("Grant", rule));
+            var _ = daemon.api().post(PATH, Map.of("Grant", rule));
             terminal.out().println("Granted" + (isEnabled() ? "." : ". It takes effect after: skep access enable"));
             return CommandLine.ExitCode.OK;
         }
 
         private boolean isEnabled() throws IOException {
-            return Boolean.TRUE.equals(engine.get(PATH).get("Enabled"));
+            return daemon.api().get(PATH).flag("Enabled");
         }
     }
 
@@ -189,7 +190,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Parameters(index = "0", paramLabel = "NAME", description = "Socket name, such as traefik")
         private String name = "";
@@ -214,8 +215,8 @@ public final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             Map<String, Object> rule = Map.of("Subject", "socket:" + name, "Role", role, "Stacks", stacks);
-            var _ = engine.post(PATH, Map.of("Grant", rule));
-            String root = JsonFields.text(engine.get("/info"), "DockerRootDir");
+            var _ = daemon.api().post(PATH, Map.of("Grant", rule));
+            String root = JsonFields.text(daemon.api().get("/info"), "DockerRootDir");
             terminal.out()
                     .println("Socket created. To mount it as /var/run/docker.sock in a service on a manager, use:");
             terminal.out()
@@ -236,7 +237,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Parameters(
                 arity = "0..1",
@@ -257,17 +258,18 @@ public final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException, CredentialException {
             if ((subject == null) == (certificate == null)) {
-                throw new DaemonClient.RequestException("specify either SUBJECT or --certificate FILE");
+                throw new IOException("specify either SUBJECT or --certificate FILE");
             }
             if (certificate != null) {
                 var identity = CertificateDirectory.identity(certificate);
-                var _ = engine.post(
-                        PATH,
-                        Map.of(
-                                "RevokeCertificate",
-                                Map.of("Fingerprint", identity.fingerprint(), "Name", identity.name())));
+                var _ = daemon.api()
+                        .post(
+                                PATH,
+                                Map.of(
+                                        "RevokeCertificate",
+                                        Map.of("Fingerprint", identity.fingerprint(), "Name", identity.name())));
             } else if (subject != null) {
-                var _ = engine.post(PATH, Map.of("Revoke", subject));
+                var _ = daemon.api().post(PATH, Map.of("Revoke", subject));
             }
             terminal.out().println("Revoked.");
             return CommandLine.ExitCode.OK;
@@ -279,7 +281,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         private ListRules(CommandContext terminal) {
             this.terminal = terminal;
@@ -287,17 +289,17 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<?, ?> access = engine.get(PATH);
+            JsonView access = daemon.api().get(PATH);
             terminal.out()
                     .println(
-                            Boolean.TRUE.equals(access.get("Enabled"))
+                            access.flag("Enabled")
                                     ? "Access control is enabled."
                                     : "Access control is disabled: every certificate has the admin role.");
             terminal.out().println(ROW.formatted("SUBJECT", "ROLE", "SCOPE", "PERMISSIONS"));
-            for (Map<?, ?> rule : JsonFields.objects(access, "Rules")) {
+            for (JsonView rule : access.list("Rules")) {
                 terminal.out().println(row(rule));
             }
-            for (Map<?, ?> revoked : JsonFields.objects(access, "Revoked")) {
+            for (JsonView revoked : access.list("Revoked")) {
                 terminal.out()
                         .println("revoked certificate of " + JsonFields.text(revoked, "Name") + ": "
                                 + JsonFields.text(revoked, "Fingerprint"));
@@ -306,7 +308,7 @@ public final class AccessCommand implements Runnable {
         }
     }
 
-    private static String row(Map<?, ?> rule) {
+    private static String row(JsonView rule) {
         String where = String.join(
                 ", ",
                 Stream.of(
@@ -331,7 +333,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Option(
                 names = "--user",
@@ -353,9 +355,9 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<?, ?> log = engine.get(PATH + "/log?tail=" + tail + "&user=" + ApiRequest.encode(user));
-            for (Map<?, ?> entry : JsonFields.objects(log, "Entries")) {
-                terminal.out().println(DaemonClient.json(entry));
+            JsonView log = daemon.api().get(PATH + "/log?tail=" + tail + "&user=" + ApiRequest.encode(user));
+            for (JsonView entry : log.list("Entries")) {
+                terminal.printJson(entry);
             }
             return CommandLine.ExitCode.OK;
         }
@@ -372,7 +374,7 @@ public final class AccessCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Option(names = "--group", paramLabel = "GROUP", description = "Group in the user's certificate (repeatable)")
         private List<String> groups = new ArrayList<>();
@@ -389,12 +391,13 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<?, ?> answer = engine.post(PATH + "/check", Map.of("Name", name, "Groups", groups, "Words", words));
-            if (!Boolean.TRUE.equals(answer.get("Allowed"))) {
+            JsonView answer =
+                    daemon.api().post(PATH + "/check", Map.of("Name", name, "Groups", groups, "Words", words));
+            if (!answer.flag("Allowed")) {
                 terminal.out().println("no: " + JsonFields.message(answer, "Reason"));
                 return CommandLine.ExitCode.SOFTWARE;
             }
-            terminal.out().println(answer.get("Rule") instanceof Map<?, ?> rule ? "yes, by rule: " + row(rule) : "yes");
+            terminal.out().println(answer.has("Rule") ? "yes, by rule: " + row(answer.at("Rule")) : "yes");
             return CommandLine.ExitCode.OK;
         }
     }

@@ -30,7 +30,7 @@ final class BackupCancelCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var _ = daemon.post(BackupCommand.PATH + "/cancel", Map.of("Volume", volume));
+        var _ = daemon.api().post(BackupCommand.PATH + "/cancel", Map.of("Volume", volume));
         terminal.out()
                 .println(
                         volume.isEmpty()

@@ -3,6 +3,7 @@ package io.skep.cli.backup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -28,7 +29,7 @@ final class BackupCheckCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> result = daemon.post(BackupCommand.PATH + "/check", Map.of());
+        JsonView result = daemon.api().post(BackupCommand.PATH + "/check", Map.of());
         terminal.out().println("The repository is consistent.");
         terminal.out()
                 .println("Part " + JsonFields.text(result, "Part") + " of " + JsonFields.text(result, "Parts")

@@ -5,11 +5,11 @@ import io.skep.backup.state.StateBackup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -89,7 +89,7 @@ public final class BackupCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Mixin
         private BackupKeyOptions keys = new BackupKeyOptions();
@@ -117,21 +117,21 @@ public final class BackupCommand implements Runnable {
         }
 
         private void listBackups() throws IOException {
-            Map<?, ?> local = engine.get(PATH + "/files");
+            JsonView local = daemon.api().get(PATH + "/files");
             terminal.out().println("TIME                  FILE ON THIS MANAGER");
-            for (Map<?, ?> each : JsonFields.objects(local, "Files")) {
+            for (JsonView each : local.list("Files")) {
                 terminal.out().println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Path"));
             }
-            List<Map<?, ?>> snapshots = JsonFields.objects(engine.get(PATH + "/snapshots"), "Snapshots");
+            List<JsonView> snapshots = daemon.api().get(PATH + "/snapshots").list("Snapshots");
             if (!snapshots.isEmpty()) {
                 terminal.out().println();
                 terminal.out().println("TIME                  SNAPSHOT  IN THE REPOSITORY");
             }
-            for (Map<?, ?> each : snapshots.reversed()) {
+            for (JsonView each : snapshots.reversed()) {
                 terminal.out()
                         .println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Snapshot") + "  "
                                 + JsonFields.text(each, "Tag").replaceFirst("=", " ")
-                                + (each.containsKey("Generation")
+                                + (each.has("Generation")
                                         ? ", generation " + JsonFields.text(each, "Generation")
                                         : ""));
             }

@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -98,8 +99,8 @@ final class BackupConfigureCommand implements Callable<Integer> {
             throw new IOException("--disable takes no other settings");
         }
         request.put("Disable", disable);
-        Map<?, ?> status = daemon.post(BackupCommand.PATH, request);
-        if (Boolean.TRUE.equals(status.get("Created"))) {
+        JsonView status = daemon.api().post(BackupCommand.PATH, request);
+        if (status.flag("Created")) {
             terminal.out().println("There was no repository at that location, so a new, empty one was created.");
         }
         BackupStatusCommand.printSettings(terminal, status);

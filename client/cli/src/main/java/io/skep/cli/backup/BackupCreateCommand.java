@@ -13,6 +13,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.control.model.StackFileTree;
+import io.skep.http.ApiRequest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +43,7 @@ final class BackupCreateCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
-    private DaemonClient engine = new DaemonClient();
+    private DaemonClient daemon = new DaemonClient();
 
     @Parameters(paramLabel = "FILE", description = "File to write, in the age format")
     private Path file = Path.of("");
@@ -74,9 +75,12 @@ final class BackupCreateCommand implements Callable<Integer> {
         requireTarget();
         List<AgeRecipient> recipients = recipients();
         AgePrivateKey transportKey = AgePrivateKey.generate();
-        byte[] content = new AgeFile(engine.download(
-                        BackupCommand.PATH + "/state",
-                        Map.of("Recipients", List.of(transportKey.publicKey().text()))))
+        byte[] content = new AgeFile(daemon.api()
+                        .download(ApiRequest.post(
+                                BackupCommand.PATH + "/state",
+                                Map.of(
+                                        "Recipients",
+                                        List.of(transportKey.publicKey().text())))))
                 .decrypt(List.of(transportKey));
         if (content == null) {
             throw new IOException("the daemon encrypted the backup to another key");

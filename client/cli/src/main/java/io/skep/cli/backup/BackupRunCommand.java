@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,15 +36,15 @@ final class BackupRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = daemon.post(BackupCommand.PATH + "/run", Map.of("Volumes", volumes));
+        JsonView response = daemon.api().post(BackupCommand.PATH + "/run", Map.of("Volumes", volumes));
         int code = CommandLine.ExitCode.OK;
-        for (Map<?, ?> step : JsonFields.objects(response, "Steps")) {
+        for (JsonView step : response.list("Steps")) {
             String name = JsonFields.text(step, "Name");
-            if (step.containsKey("Error")) {
+            if (step.has("Error")) {
                 terminal.err().println("skep: " + name + ": " + JsonFields.text(step, "Error"));
                 code = CommandLine.ExitCode.SOFTWARE;
             } else {
-                String snapshot = step.containsKey("Snapshot") ? JsonFields.text(step, "Snapshot") : "";
+                String snapshot = step.has("Snapshot") ? JsonFields.text(step, "Snapshot") : "";
                 terminal.out()
                         .println(name + ": "
                                 + (snapshot.isEmpty()

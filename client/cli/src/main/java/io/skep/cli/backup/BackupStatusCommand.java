@@ -5,11 +5,11 @@ import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.status.WhyCommand;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -35,9 +35,9 @@ final class BackupStatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> status = daemon.get(BackupCommand.PATH);
+        JsonView status = daemon.api().get(BackupCommand.PATH);
         printSettings(terminal, status);
-        List<Map<?, ?>> steps = JsonFields.objects(status, "Steps");
+        List<JsonView> steps = status.list("Steps");
         int width = width(steps, "Name");
         String row = "%-" + width + "s  %-20s  %s";
         if (!steps.isEmpty()) {
@@ -45,30 +45,29 @@ final class BackupStatusCommand implements Callable<Integer> {
             terminal.out().println(row.formatted("STEP", "LAST SUCCESS", "STATUS"));
         }
         boolean healthy = true;
-        for (Map<?, ?> step : steps) {
-            boolean succeeded = step.containsKey("LastSuccess");
-            String problem = step.containsKey("Error")
+        for (JsonView step : steps) {
+            boolean succeeded = step.has("LastSuccess");
+            String problem = step.has("Error")
                     ? "failed: " + JsonFields.text(step, "Error")
-                    : Boolean.TRUE.equals(step.get("Overdue")) ? "overdue" : "";
+                    : step.flag("Overdue") ? "overdue" : "";
             healthy &= problem.isEmpty();
-            String state = Boolean.TRUE.equals(step.get("Running"))
-                    ? "running"
-                    : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
+            String state =
+                    step.flag("Running") ? "running" : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
             terminal.out()
                     .println(row.formatted(
                             JsonFields.text(step, "Name"),
                             succeeded ? JsonFields.text(step, "LastSuccess") : "never",
                             state));
         }
-        printMounts(JsonFields.objects(status, "Mounts"));
-        if (!status.containsKey("Mounts")) {
+        printMounts(status.list("Mounts"));
+        if (!status.has("Mounts")) {
             // Skep 0.2 only warns.
             ResponseText.printWarnings(terminal, status);
         }
         return healthy ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
-    private void printMounts(List<Map<?, ?>> mounts) {
+    private void printMounts(List<JsonView> mounts) {
         if (mounts.isEmpty()) {
             return;
         }
@@ -76,7 +75,7 @@ final class BackupStatusCommand implements Callable<Integer> {
                 + width(mounts, "Source") + "s  %s%n";
         terminal.out().println();
         terminal.out().printf(row, "SERVICE", "TARGET", "SOURCE", "STATUS");
-        for (Map<?, ?> mount : mounts) {
+        for (JsonView mount : mounts) {
             terminal.out()
                     .printf(
                             row,
@@ -84,10 +83,10 @@ final class BackupStatusCommand implements Callable<Integer> {
                             JsonFields.text(mount, "Target"),
                             JsonFields.text(mount, "Source"),
                             JsonFields.text(mount, "Status")
-                                    + (mount.containsKey("Reason") ? ": " + JsonFields.text(mount, "Reason") : ""));
+                                    + (mount.has("Reason") ? ": " + JsonFields.text(mount, "Reason") : ""));
         }
-        for (Map<?, ?> mount : mounts) {
-            if (!JsonFields.objects(mount, "Hints").isEmpty()) {
+        for (JsonView mount : mounts) {
+            if (!mount.list("Hints").isEmpty()) {
                 terminal.out().println();
                 terminal.out()
                         .println(JsonFields.text(mount, "Target") + " of service " + JsonFields.text(mount, "Service")
@@ -98,7 +97,7 @@ final class BackupStatusCommand implements Callable<Integer> {
     }
 
     /** The field's name is as long as the column's heading. */
-    private static int width(List<Map<?, ?>> rows, String field) {
+    private static int width(List<JsonView> rows, String field) {
         return rows.stream()
                 .mapToInt(row -> JsonFields.text(row, field).length())
                 .reduce(field.length(), Math::max);
@@ -108,20 +107,20 @@ final class BackupStatusCommand implements Callable<Integer> {
         return "every " + interval.toString().substring(2).toLowerCase(Locale.ROOT);
     }
 
-    static void printSettings(CommandContext terminal, Map<?, ?> status) {
-        if (!status.containsKey("Location")) {
+    static void printSettings(CommandContext terminal, JsonView status) {
+        if (!status.has("Location")) {
             terminal.out().println("No backup repository is configured; see: skep backup configure --help");
             return;
         }
-        Duration interval = Duration.ofSeconds(Long.parseLong(JsonFields.text(status, "IntervalSeconds")));
+        Duration interval = Duration.ofSeconds(status.number("IntervalSeconds"));
         terminal.out().println("Repository: " + JsonFields.text(status, "Location"));
         terminal.out()
                 .println("Schedule:   "
                         + (interval.isZero()
                                 ? "none"
                                 : every(interval) + ", next at " + JsonFields.text(status, "NextRun")));
-        if (status.get("CheckIntervalSeconds") instanceof Number seconds && !interval.isZero()) {
-            Duration checks = Duration.ofSeconds(seconds.longValue());
+        if (status.has("CheckIntervalSeconds") && !interval.isZero()) {
+            Duration checks = Duration.ofSeconds(status.number("CheckIntervalSeconds"));
             terminal.out().println("Checks:     " + (checks.isZero() ? "none" : every(checks)));
         }
         terminal.out()

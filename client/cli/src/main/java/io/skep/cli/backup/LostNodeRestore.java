@@ -1,6 +1,5 @@
 package io.skep.cli.backup;
 
-import static io.skep.cli.engine.JsonFields.objects;
 import static io.skep.cli.engine.JsonFields.text;
 
 import io.skep.cli.command.CommandContext;
@@ -8,6 +7,9 @@ import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.volume.VolumeCommand;
+import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -39,29 +42,25 @@ final class LostNodeRestore {
     private final Set<List<String>> restoredPaths = new HashSet<>();
 
     /** A node as the API lists it. */
-    private record Member(Map<?, ?> json) {
+    private record Member(JsonView json) {
         String id() {
             return text(json, "ID");
         }
 
         String name() {
-            return field("Description").get("Hostname") instanceof String name ? name : id();
+            return json.has("Description", "Hostname") ? json.text("Description", "Hostname") : id();
         }
 
         boolean isReady() {
-            return text(field("Status"), "State").equals("ready");
+            return json.text("Status", "State").equals("ready");
         }
 
         boolean matches(String reference) {
             return reference.equals(id()) || reference.equals(name());
         }
 
-        Map<?, ?> labels() {
-            return field("Spec").get("Labels") instanceof Map<?, ?> labels ? labels : Map.of();
-        }
-
-        Map<?, ?> field(String key) {
-            return json.get(key) instanceof Map<?, ?> object ? object : Map.of();
+        Map<String, String> labels() {
+            return json.texts("Spec", "Labels");
         }
     }
 
@@ -84,34 +83,33 @@ final class LostNodeRestore {
      * @throws IOException if volumes are left
      */
     void run(Duration timeout) throws IOException, InterruptedException {
-        long waitedNanos = 0;
-        Set<String> announced = Set.of();
-        while (true) {
+        Set<String> announced = new HashSet<>();
+        List<Member> finalNodes = PollLoop.every(POLL_PERIOD).until(attempt -> {
             List<Member> nodes = nodes();
-            List<Map<?, ?>> volumes = objects(daemon.get(VolumeCommand.PATH), "Volumes");
+            List<JsonView> volumes = daemon.api().get(VolumeCommand.PATH).list("Volumes");
             Set<String> awaited = replaceJoined(nodes, volumes);
-            if (awaited.isEmpty() || waitedNanos >= timeout.toNanos()) {
-                finish(nodes, objects(daemon.get(VolumeCommand.PATH), "Volumes"));
-                return;
+            if (awaited.isEmpty() || POLL_PERIOD.multipliedBy(attempt - 1L).compareTo(timeout) >= 0) {
+                return Optional.of(nodes);
             }
             if (!awaited.equals(announced)) {
                 say("Waiting for " + String.join(", ", awaited) + " to join; see: docker swarm join-token worker");
-                announced = awaited;
+                announced.clear();
+                announced.addAll(awaited);
             }
-            Thread.sleep(POLL_PERIOD);
-            waitedNanos += POLL_PERIOD.toNanos();
-        }
+            return Optional.empty();
+        });
+        finish(finalNodes, daemon.api().get(VolumeCommand.PATH).list("Volumes"));
     }
 
     private List<Member> nodes() throws IOException {
-        return daemon.list("/nodes").stream().map(Member::new).toList();
+        return daemon.api().list("/nodes").stream().map(Member::new).toList();
     }
 
     /** Returns the names of the nodes that are still awaited. */
-    private Set<String> replaceJoined(List<Member> nodes, List<Map<?, ?>> volumes) throws IOException {
+    private Set<String> replaceJoined(List<Member> nodes, List<JsonView> volumes) throws IOException {
         Set<String> awaited = new TreeSet<>();
         for (Member lost : nodes) {
-            List<Map<?, ?>> owned = volumes.stream()
+            List<JsonView> owned = volumes.stream()
                     .filter(volume -> isPinned(volume) && text(volume, "NodeID").equals(lost.id()))
                     .toList();
             if (lost.isReady()
@@ -134,25 +132,27 @@ final class LostNodeRestore {
         return awaited;
     }
 
-    private static boolean isPinned(Map<?, ?> volume) {
+    private static boolean isPinned(JsonView volume) {
         return text(volume, "Kind").equals("pinned");
     }
 
     /** A label that the new node has already keeps its value. */
     private void copyLabels(Member lost, String nodeId) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            Member node = new Member(daemon.get("/nodes/" + nodeId));
-            Map<Object, Object> labels = new LinkedHashMap<>(lost.labels());
+            Member node = new Member(daemon.api().get("/nodes/" + nodeId));
+            Map<String, String> labels = new LinkedHashMap<>(lost.labels());
             labels.putAll(node.labels());
             if (labels.equals(node.labels())) {
                 return;
             }
-            Map<String, Object> spec = new LinkedHashMap<>();
-            node.field("Spec").forEach((key, value) -> spec.put(String.valueOf(key), value));
+            Map<String, @Nullable Object> spec = node.json().fields("Spec");
             spec.put("Labels", labels);
             try {
-                var _ = daemon.download(
-                        "/nodes/" + nodeId + "/update?version=" + text(node.field("Version"), "Index"), spec);
+                var _ = daemon.api()
+                        .download(ApiRequest.post(
+                                "/nodes/" + nodeId + "/update?version="
+                                        + node.json().number("Version", "Index"),
+                                spec));
                 say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
                 return;
             } catch (IOException e) {
@@ -165,29 +165,28 @@ final class LostNodeRestore {
         }
     }
 
-    private void restore(Map<?, ?> volume, Member lost, Member node) {
+    private void restore(JsonView volume, Member lost, Member node) {
         String name = text(volume, "Name");
         List<String> hostPath = List.of(text(volume, "HostPath"), lost.id(), node.id());
         try {
             String path = VolumeCommand.path(name);
             if (restoredPaths.contains(hostPath)) {
-                var _ = daemon.post(path + "/adopt", Map.of("Node", node.id()));
+                var _ = daemon.api().post(path + "/adopt", Map.of("Node", node.id()));
                 say("Volume " + name + " uses the same restored path.");
                 return;
             }
-            if (Boolean.TRUE.equals(
-                    daemon.get(path + "/restore?node=" + node.id()).get("HasCopy"))) {
+            if (daemon.api().get(path + "/restore?node=" + node.id()).flag("HasCopy")) {
                 throw new IOException("node " + node.name()
                         + " has a copy, which may be newer than the backup; use it with \"skep volume adopt " + name
                         + " --node " + node.name() + "\", or run \"skep volume restore " + name + " --to " + node.name()
                         + "\"");
             }
-            Map<?, ?> response =
-                    daemon.post(path + "/restore", Map.of("Node", node.id(), "At", at == null ? "" : at.toString()));
+            JsonView response = daemon.api()
+                    .post(path + "/restore", Map.of("Node", node.id(), "At", at == null ? "" : at.toString()));
             say("Restored volume " + name + " on node " + node.name() + " from "
                     + ResponseText.describeSnapshot(response) + ".");
             ResponseText.printWarnings(terminal, response);
-            if (volume.containsKey("HostPath")) {
+            if (volume.has("HostPath")) {
                 restoredPaths.add(hostPath);
             }
         } catch (IOException e) {
@@ -197,9 +196,9 @@ final class LostNodeRestore {
         }
     }
 
-    private void finish(List<Member> nodes, List<Map<?, ?>> volumes) throws IOException {
+    private void finish(List<Member> nodes, List<JsonView> volumes) throws IOException {
         List<String> left = new ArrayList<>();
-        for (Map<?, ?> volume : volumes) {
+        for (JsonView volume : volumes) {
             String name = text(volume, "Name");
             String owner = text(volume, "NodeID");
             if (text(volume, "Kind").equals("shared")) {

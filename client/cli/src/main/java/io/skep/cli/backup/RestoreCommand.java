@@ -11,7 +11,9 @@ import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.registry.RegistryRestoreCommand;
+import io.skep.common.JsonView;
 import io.skep.control.model.StackFileTree;
+import io.skep.http.ApiRequest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +41,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
-    private DaemonClient engine = new DaemonClient();
+    private DaemonClient daemon = new DaemonClient();
 
     @Mixin
     private BackupKeyOptions keys = new BackupKeyOptions();
@@ -125,7 +127,7 @@ public final class RestoreCommand implements Callable<Integer> {
             restoreState(backup, content, repository);
         }
         if (volumes && !dryRun) {
-            new LostNodeRestore(engine, terminal, replacements, at).run(nodeTimeout);
+            new LostNodeRestore(daemon, terminal, replacements, at).run(nodeTimeout);
         }
         return CommandLine.ExitCode.OK;
     }
@@ -146,9 +148,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private boolean isManagerOf(StateBackup backup) throws IOException {
-        return engine.get("/info").get("Swarm") instanceof Map<?, ?> swarm
-                && swarm.get("Cluster") instanceof Map<?, ?> cluster
-                && backup.cluster().getId().equals(cluster.get("ID"));
+        return backup.cluster().getId().equals(daemon.api().get("/info").text("Swarm", "Cluster", "ID"));
     }
 
     private void restoreState(StateBackup backup, byte[] content, @Nullable Map<String, String> repository)
@@ -159,7 +159,7 @@ public final class RestoreCommand implements Callable<Integer> {
         request.addParam("listenAddr", listenAddress);
         request.addParam("dataPathAddr", dataPathAddress);
         request.addParam("waitSeconds", Long.toString(workerTimeout.toSeconds()));
-        Map<?, ?> result = engine.upload(request.toString(), content);
+        JsonView result = daemon.api().upload(request.toString(), content);
         terminal.out().println("Backup of " + backup.origin());
         JsonFields.texts(result, "Changes").forEach(line -> terminal.out().println("  " + line));
         ResponseText.printWarnings(terminal, result);
@@ -175,9 +175,10 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private byte[] fetch(Map<String, String> repository) throws IOException {
-        byte[] encrypted = engine.download(
-                BackupCommand.PATH + "/fetch",
-                Map.of("Repository", repository, "Cluster", clusterId, "At", at == null ? "" : at.toString()));
+        byte[] encrypted = daemon.api()
+                .download(ApiRequest.post(
+                        BackupCommand.PATH + "/fetch",
+                        Map.of("Repository", repository, "Cluster", clusterId, "At", at == null ? "" : at.toString())));
         String password = Objects.requireNonNull(repository.get(RepositoryOptions.PASSWORD));
         byte[] content =
                 new AgeFile(encrypted).decrypt(List.of(new AgePassphrase(password, AgePassphrase.WORK_FACTOR_DEFAULT)));
@@ -194,8 +195,8 @@ public final class RestoreCommand implements Callable<Integer> {
             return;
         }
         try {
-            Map<?, ?> response = engine.post(
-                    "/skep/files/restore", Map.of("At", backup.createdAt().toString()));
+            JsonView response = daemon.api()
+                    .post("/skep/files/restore", Map.of("At", backup.createdAt().toString()));
             terminal.out().println("Restored the shipped files from " + ResponseText.describeSnapshot(response) + ".");
             ResponseText.printWarnings(terminal, response);
         } catch (IOException e) {
@@ -223,11 +224,11 @@ public final class RestoreCommand implements Callable<Integer> {
         }
         try {
             if (repository != null) {
-                var _ = engine.post(BackupCommand.PATH, Map.of("Repository", repository));
+                var _ = daemon.api().post(BackupCommand.PATH, Map.of("Repository", repository));
             }
             restoreFiles(backup);
             if (backup.state().registryImages().size() > 0) {
-                RegistryRestoreCommand.restore(engine, terminal, backup.createdAt());
+                RegistryRestoreCommand.restore(daemon, terminal, backup.createdAt());
             }
         } catch (IOException e) {
             throw new IOException(

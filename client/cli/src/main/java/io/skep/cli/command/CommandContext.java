@@ -1,9 +1,13 @@
 package io.skep.cli.command;
 
 import io.skep.certs.CredentialException;
+import io.skep.common.JsonView;
+import io.skep.http.JsonText;
+import io.skep.http.PollLoop;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 
@@ -14,6 +18,8 @@ import java.util.Map;
  */
 public record CommandContext(
         PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets) {
+    private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
+
     /** Prompts the user for a secret. */
     @FunctionalInterface
     public interface SecretPrompt {
@@ -63,5 +69,20 @@ public record CommandContext(
     public static boolean hasTerminal() {
         Console console = System.console();
         return console != null && console.isTerminal();
+    }
+
+    /**
+     * Returns the limit within which polling survives daemon restarts and elections.
+     *
+     * @param operation such as "the move", for the error message
+     */
+    public PollLoop.OutageLimit outageLimit(String operation) {
+        return new PollLoop.OutageLimit(
+                clock, OUTAGE_MAX, cause -> "failed to follow " + operation + ", which continues: " + cause);
+    }
+
+    /** Prints maps, lists or a {@link JsonView} as one line of JSON. */
+    public void printJson(Object document) {
+        out.println(JsonText.compactWithoutNulls(document instanceof JsonView view ? view.fields() : document));
     }
 }

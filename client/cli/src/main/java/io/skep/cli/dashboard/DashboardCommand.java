@@ -26,7 +26,7 @@ public final class DashboardCommand implements Callable<Integer> {
     private final InputStream keyboard;
 
     @Mixin
-    private DaemonClient engine = new DaemonClient();
+    private DaemonClient daemon = new DaemonClient();
 
     @Option(
             names = {"-p", "--port"},
@@ -43,11 +43,11 @@ public final class DashboardCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (port < 0 || port > PORT_MAX) {
-            throw new DaemonClient.RequestException(
+            throw new IOException(
                     "invalid --port " + port + ": expected 1 to " + PORT_MAX + ", or 0 for any free port");
         }
         // Report connection errors in the terminal rather than in the browser.
-        engine.get("/version");
+        daemon.api().get("/version");
         try (DashboardServer server = start()) {
             terminal.out().println(server.newLoginUrl());
             server.warmUp();
@@ -67,9 +67,9 @@ public final class DashboardCommand implements Callable<Integer> {
 
     private DashboardServer start() throws IOException {
         try {
-            return DashboardServer.start(port, engine::connect);
+            return DashboardServer.start(port, daemon::connect);
         } catch (java.net.BindException e) {
-            throw new DaemonClient.RequestException("failed to listen on port " + port + ": " + e.getMessage()
+            throw new IOException("failed to listen on port " + port + ": " + e.getMessage()
                     + "; choose another with --port, or omit it");
         }
     }

@@ -2,6 +2,7 @@ package io.skep.cli.doctor;
 
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import io.skep.common.NodeCondition;
 import io.skep.config.ListenHost;
 import io.skep.control.model.Nodes;
@@ -10,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ public final class ConditionFindings {
     private static List<DoctorFinding> query(List<String> hosts) {
         for (String host : hosts) {
             try {
-                return findings(new DaemonClient(host).get("/skep/conditions"));
+                return findings(new DaemonClient(host).api().get("/skep/conditions"));
             } catch (IOException _) {
                 // A stale socket, a Docker Engine, or a socket that this user may not open.
             }
@@ -73,12 +73,11 @@ public final class ConditionFindings {
         return List.of();
     }
 
-    private static List<DoctorFinding> findings(Map<?, ?> response) {
+    private static List<DoctorFinding> findings(JsonView response) {
         List<DoctorFinding> findings = new ArrayList<>();
-        for (Map<?, ?> condition : JsonFields.objects(response, "Conditions")) {
-            String node = condition.get("Node") instanceof String name ? "node " + name + ": " : "";
-            String text =
-                    NodeCondition.text(JsonFields.message(condition, "Message"), String.valueOf(condition.get("Fix")));
+        for (JsonView condition : response.list("Conditions")) {
+            String node = condition.has("Node") ? "node " + condition.text("Node") + ": " : "";
+            String text = NodeCondition.text(JsonFields.message(condition, "Message"), condition.text("Fix"));
             String type = JsonFields.text(condition, "Type");
             String subject = type.equals(NodeCondition.Type.RUNTIME_UNAVAILABLE.id()) && node.isEmpty()
                     ? CONTAINERD

@@ -3,6 +3,7 @@ package io.skep.cli.doctor;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.config.ListenHost;
 import io.skep.linux.SearchPath;
 import io.skep.network.kernel.NamespaceCommands;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -113,18 +113,18 @@ public final class FirewallFindings {
     }
 
     private static List<DoctorFinding> ofPaths(String socket) {
-        Map<?, ?> answer;
+        JsonView answer;
         try {
-            answer = new DaemonClient(socket).get("/skep/network/check?scope=paths&wait=3");
+            answer = new DaemonClient(socket).api().get("/skep/network/check?scope=paths&wait=3");
         } catch (IOException e) {
             // skepd is stopped, has no engine, or this user may not use it.
             return List.of();
         }
-        if (!answer.containsKey("Paths")) {
+        if (!answer.has("Paths")) {
             return List.of();
         }
         List<DoctorFinding> findings = new ArrayList<>();
-        for (Map<?, ?> path : JsonFields.objects(answer, "Paths")) {
+        for (JsonView path : answer.list("Paths")) {
             findings.add(DoctorFinding.fail(
                     PATHS, JsonFields.message(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
         }

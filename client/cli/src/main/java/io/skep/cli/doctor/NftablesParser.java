@@ -3,6 +3,7 @@ package io.skep.cli.doctor;
 import io.skep.cli.doctor.InputChain.Match;
 import io.skep.cli.doctor.InputChain.Rule;
 import io.skep.cli.doctor.InputChain.Verdict;
+import io.skep.common.JsonView;
 import io.skep.network.probe.FirewallAdvice.Port;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -132,17 +133,11 @@ final class NftablesParser {
     }
 
     private static String kind(Object statement) {
-        return statement instanceof Map<?, ?> object && !object.isEmpty()
-                ? text(object.keySet().iterator().next())
-                : "";
+        return new JsonView(statement).fields().keySet().stream().findFirst().orElse("");
     }
 
     private static @Nullable Object at(@Nullable Object value, String... path) {
-        Object found = value;
-        for (String key : path) {
-            found = found instanceof Map<?, ?> object ? object.get(key) : null;
-        }
-        return found;
+        return new JsonView(value).at(path).value();
     }
 
     private static List<?> list(@Nullable Object value) {

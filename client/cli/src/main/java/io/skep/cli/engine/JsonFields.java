@@ -1,6 +1,7 @@
 package io.skep.cli.engine;
 
 import io.skep.common.ControlCharacters;
+import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
 import java.util.List;
 import java.util.Map;
@@ -10,29 +11,29 @@ import org.jspecify.annotations.Nullable;
 public final class JsonFields {
     private JsonFields() {}
 
-    public static String text(Map<?, ?> object, String key) {
-        return printable(object.get(key));
+    public static String text(JsonView object, String key) {
+        return printable(object.at(key).value());
     }
 
     /** Reads a sentence that may quote an error, such as a task's, without gRPC prefixes and Java class names. */
-    public static String message(Map<?, ?> object, String key) {
-        return printable(UserErrorText.clean(String.valueOf(object.get(key))));
+    public static String message(JsonView object, String key) {
+        return printable(UserErrorText.clean(String.valueOf(object.at(key).value())));
     }
 
-    public static List<String> texts(Map<?, ?> object, String key) {
-        return object.get(key) instanceof List<?> list
-                ? list.stream().map(JsonFields::printable).toList()
-                : List.of();
+    public static List<String> texts(JsonView object, String key) {
+        return object.list(key).stream()
+                .map(element -> printable(element.value()))
+                .toList();
+    }
+
+    /** Escapes control characters, so that a task's error message cannot control the terminal. */
+    public static String printable(@Nullable Object value) {
+        return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
     }
 
     public static List<Map<?, ?>> objects(Map<?, ?> object, String key) {
         return object.get(key) instanceof List<?> list
                 ? list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList()
                 : List.of();
-    }
-
-    /** Escapes control characters, so that a task's error message cannot control the terminal. */
-    public static String printable(@Nullable Object value) {
-        return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
     }
 }

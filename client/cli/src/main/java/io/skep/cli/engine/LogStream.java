@@ -2,8 +2,8 @@ package io.skep.cli.engine;
 
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http.HttpContent;
-import io.skep.common.JsonView;
 import io.skep.http.ApiExchange;
+import io.skep.http.ApiRequest;
 import io.skep.http.EngineConnection;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -16,18 +16,13 @@ import java.nio.charset.StandardCharsets;
 /** Prints the response of a log endpoint as it arrives, whatever its size. */
 public final class LogStream {
     private static final int STDOUT = 1;
-    private static final int ERROR_BYTES_MAX = 1 << 16;
 
     private LogStream() {}
 
     /** Prints the logs at an API path, or fails with the daemon's error. */
     public static void print(DaemonClient daemon, String path, PrintWriter out, PrintWriter err) throws IOException {
         try (EngineConnection connection = daemon.connect()) {
-            ApiExchange exchange = ApiExchange.send(connection, "GET", path, "application/json", new byte[0]);
-            if (exchange.status() != 200) {
-                throw new DaemonClient.RequestException(
-                        JsonView.read(exchange.readBody(ERROR_BYTES_MAX)).text("message"));
-            }
+            ApiExchange exchange = daemon.api().stream(connection, ApiRequest.get(path));
             if (exchange.head().headers().get("Content-Type", "").endsWith("multiplexed-stream")) {
                 printFrames(new DataInputStream(new Body(exchange)), out, err);
             } else {

@@ -1,7 +1,6 @@
 package io.skep.cli.job;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
@@ -42,7 +41,7 @@ public final class JobCommand implements Runnable {
     /** Returns the API path of a job. */
     static String path(String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
-            throw new DaemonClient.RequestException("invalid job name \"" + name + "\"; see \"skep job ls\"");
+            throw new IOException("invalid job name \"" + name + "\"; see \"skep job ls\"");
         }
         return PATH + "/" + ApiRequest.encode(name);
     }
@@ -52,7 +51,7 @@ public final class JobCommand implements Runnable {
         return job.list("Runs").stream()
                 .filter(run -> run.number("Number") == number)
                 .findFirst()
-                .orElseThrow(() -> new DaemonClient.RequestException(
+                .orElseThrow(() -> new IOException(
                         "job " + name + " keeps no run " + number + "; see \"skep job ls " + name + "\""));
     }
 }

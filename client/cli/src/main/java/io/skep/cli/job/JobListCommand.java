@@ -13,7 +13,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -48,12 +47,12 @@ final class JobListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = daemon.get(name == null ? JobCommand.PATH : JobCommand.path(name));
+        JsonView response = daemon.api().get(name == null ? JobCommand.PATH : JobCommand.path(name));
         if (json) {
-            terminal.out().println(DaemonClient.json(response));
+            terminal.printJson(response);
         } else {
-            JsonView view = new JsonView(response);
-            TextTable.lines(name == null ? jobs(view) : runs(view)).forEach(terminal.out()::println);
+
+            TextTable.lines(name == null ? jobs(response) : runs(response)).forEach(terminal.out()::println);
         }
         return CommandLine.ExitCode.OK;
     }

@@ -46,10 +46,10 @@ final class JobLogsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView job = new JsonView(daemon.get(JobCommand.path(name)));
+        JsonView job = daemon.api().get(JobCommand.path(name));
         List<JsonView> runs = job.list("Runs");
         if (runs.isEmpty()) {
-            throw new DaemonClient.RequestException(
+            throw new IOException(
                     "job " + job.text("Name") + " has not run yet; run it now with \"skep job run " + name + "\"");
         }
         JsonView run = number == null ? runs.getFirst() : JobCommand.findRun(job, number);

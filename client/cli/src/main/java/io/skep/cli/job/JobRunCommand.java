@@ -3,9 +3,11 @@ package io.skep.cli.job;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonView;
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -49,7 +51,8 @@ final class JobRunCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         String path = JobCommand.path(name);
-        long number = new JsonView(daemon.post(path + "/run?replace=" + replace, Map.of())).number("Number");
+        long number =
+                daemon.api().post(path + "/run?replace=" + replace, Map.of()).number("Number");
         String title = "run " + number + " of job " + name;
         (detach ? terminal.out() : terminal.err()).println("Started " + title + ".");
         if (detach) {
@@ -58,7 +61,7 @@ final class JobRunCommand implements Callable<Integer> {
         JsonView run = await(path, number);
         JobLogsCommand.print(terminal, daemon, run, false);
         if (!run.text("State").equals("succeeded")) {
-            throw new DaemonClient.RequestException(
+            throw new IOException(
                     run.text("State").equals("replaced")
                             ? title + " was replaced by a later run"
                             : title + " " + run.text("State") + ": " + run.text("Error"));
@@ -68,15 +71,15 @@ final class JobRunCommand implements Callable<Integer> {
     }
 
     private JsonView await(String path, long number) throws IOException, InterruptedException {
-        for (int polls = 1; ; polls++) {
-            Thread.sleep(POLL_MIN.multipliedBy(Math.min(polls, POLL_STEPS_MAX)));
-            JsonView run = JobCommand.findRun(new JsonView(daemon.get(path)), number);
+        return PollLoop.backingOff(POLL_MIN, POLL_STEPS_MAX).until(polls -> {
+            JsonView run = JobCommand.findRun(daemon.api().get(path), number);
             if (!run.text("State").equals("running")) {
-                return run;
+                return Optional.of(run);
             }
             if (polls == POLLS_BEFORE_HINT) {
                 terminal.err().println("Still in progress; \"skep why " + name + "\" shows what its tasks are doing.");
             }
-        }
+            return Optional.empty();
+        });
     }
 }

@@ -3,6 +3,7 @@ package io.skep.cli.net;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -54,7 +55,7 @@ public final class NetCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Option(
                 names = "--wait",
@@ -69,7 +70,7 @@ public final class NetCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            return print(engine.get("/skep/network/check?scope=all&wait=" + waitSeconds), terminal.out());
+            return print(daemon.api().get("/skep/network/check?scope=all&wait=" + waitSeconds), terminal.out());
         }
     }
 
@@ -85,30 +86,30 @@ public final class NetCommand implements Runnable {
             mixinStandardHelpOptions = true)
     private static final class RotateKeys implements Callable<Integer> {
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Override
         public Integer call() throws IOException {
-            engine.post("/skep/network/rotate-keys", Map.of());
+            daemon.api().post("/skep/network/rotate-keys", Map.of());
             return CommandLine.ExitCode.OK;
         }
     }
 
     /** Returns how the command ends. */
-    static int print(Map<?, ?> response, PrintWriter out) {
-        List<Map<?, ?>> differences = JsonFields.objects(response, "Differences");
-        List<Map<?, ?>> paths = JsonFields.objects(response, "Paths");
+    static int print(JsonView response, PrintWriter out) {
+        List<JsonView> differences = response.list("Differences");
+        List<JsonView> paths = response.list("Paths");
         if (differences.isEmpty() && paths.isEmpty()) {
             out.println("No network problems found on this node.");
             return CommandLine.ExitCode.OK;
         }
-        for (Map<?, ?> each : differences) {
+        for (JsonView each : differences) {
             out.println(JsonFields.text(each, "Where") + ": " + JsonFields.message(each, "What"));
             out.println("  > " + JsonFields.text(each, "WayOut"));
         }
         // One firewall usually blocks the paths to all nodes.
         Map<List<String>, List<String>> byFix = new LinkedHashMap<>();
-        for (Map<?, ?> path : paths) {
+        for (JsonView path : paths) {
             byFix.computeIfAbsent(JsonFields.texts(path, "Fix"), _ -> new ArrayList<>())
                     .add(JsonFields.message(path, "Message"));
         }

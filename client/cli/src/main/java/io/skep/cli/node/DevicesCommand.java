@@ -35,9 +35,9 @@ public final class DevicesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView devices = new JsonView(daemon.get("/nodes/" + ApiRequest.encode(node))).at("Devices");
+        JsonView devices = daemon.api().get("/nodes/" + ApiRequest.encode(node)).at("Devices");
         if (devices.value() == null) {
-            throw new DaemonClient.RequestException("node " + node
+            throw new IOException("node " + node
                     + " reports no devices: that needs Skep 0.2.0 with a container engine, and Skep managers");
         }
         PrintWriter out = terminal.out();

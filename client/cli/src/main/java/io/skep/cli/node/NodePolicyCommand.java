@@ -5,6 +5,7 @@ import io.skep.cli.command.DurationConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.DurationText;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -63,10 +64,11 @@ final class NodePolicyCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Map<String, Object> changes = changes();
-        Map<?, ?> policy = changes.isEmpty() ? daemon.get(PATH) : daemon.post(PATH, changes);
-        terminal.out().println("auto-rebalance: " + (Boolean.TRUE.equals(policy.get("AutoRebalance")) ? "on" : "off"));
-        terminal.out().println("rebalance-delay: " + duration(policy.get("RebalanceDelay")));
-        terminal.out().println("remove-down-after: " + duration(policy.get("RemoveDownAfter")));
+        JsonView policy =
+                changes.isEmpty() ? daemon.api().get(PATH) : daemon.api().post(PATH, changes);
+        terminal.out().println("auto-rebalance: " + (policy.flag("AutoRebalance") ? "on" : "off"));
+        terminal.out().println("rebalance-delay: " + duration(policy.number("RebalanceDelay")));
+        terminal.out().println("remove-down-after: " + duration(policy.number("RemoveDownAfter")));
         for (String node : JsonFields.texts(policy, "KeptNodes")) {
             terminal.out()
                     .println("Node " + node
@@ -103,8 +105,8 @@ final class NodePolicyCommand implements Callable<Integer> {
     }
 
     /** Formats nanoseconds as the options take them. */
-    private static String duration(@Nullable Object nanos) {
-        Duration time = Duration.ofNanos(nanos instanceof Number number ? number.longValue() : 0);
+    private static String duration(long nanos) {
+        Duration time = Duration.ofNanos(nanos);
         return time.isZero()
                 ? "off"
                 : part(time.toDays(), "d")

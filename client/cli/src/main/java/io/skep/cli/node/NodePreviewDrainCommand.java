@@ -4,11 +4,11 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -36,11 +36,11 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (node.isEmpty() || node.contains("/")) {
-            throw new DaemonClient.RequestException("invalid node name \"" + node + "\"; see \"docker node ls\"");
+            throw new IOException("invalid node name \"" + node + "\"; see \"docker node ls\"");
         }
-        Map<?, ?> preview = daemon.get("/skep/nodes/" + ApiRequest.encode(node) + "/drain");
+        JsonView preview = daemon.api().get("/skep/nodes/" + ApiRequest.encode(node) + "/drain");
         List<List<String>> tasks = new ArrayList<>(List.of(List.of("TASK", "ACTION", "TO", "REASON")));
-        for (Map<?, ?> task : JsonFields.objects(preview, "Tasks")) {
+        for (JsonView task : preview.list("Tasks")) {
             tasks.add(List.of(
                     JsonFields.text(task, "Name"),
                     JsonFields.text(task, "Action"),
@@ -48,14 +48,14 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
                     JsonFields.text(task, "Reason")));
         }
         TextTable.lines(tasks).forEach(terminal.out()::println);
-        List<Map<?, ?>> volumes = JsonFields.objects(preview, "Volumes");
+        List<JsonView> volumes = preview.list("Volumes");
         if (!volumes.isEmpty()) {
             List<List<String>> data = new ArrayList<>(List.of(List.of("DATA", "KIND", "ACTION", "TO", "REASON")));
-            for (Map<?, ?> volume : volumes) {
+            for (JsonView volume : volumes) {
                 data.add(List.of(
                         JsonFields.text(volume, "Name"),
                         JsonFields.text(volume, "Kind"),
-                        Boolean.TRUE.equals(volume.get("Moves")) ? "moves" : "stays",
+                        volume.flag("Moves") ? "moves" : "stays",
                         target(volume),
                         JsonFields.text(volume, "Reason")));
             }
@@ -65,7 +65,7 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static String target(Map<?, ?> outcome) {
+    private static String target(JsonView outcome) {
         String name = JsonFields.text(outcome, "To");
         return name.isEmpty() ? "-" : name;
     }

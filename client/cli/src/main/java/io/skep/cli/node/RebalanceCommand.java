@@ -1,12 +1,14 @@
 package io.skep.cli.node;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.Polling;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class RebalanceCommand implements Callable<Integer> {
     private static final String PATH = "/skep/rebalance";
+    private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(500), 2);
 
     private final CommandContext terminal;
 
@@ -61,17 +64,19 @@ public final class RebalanceCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "specify only one of --dry-run, --detach and --cancel");
         }
         if (cancel) {
-            terminal.out().println("Cancelled the rebalance after " + moves(daemon.delete(PATH)) + ".");
+            terminal.out()
+                    .println("Cancelled the rebalance after "
+                            + moves(daemon.api().delete(PATH)) + ".");
             return CommandLine.ExitCode.OK;
         }
-        Map<?, ?> run = daemon.get(PATH);
+        JsonView run = daemon.api().get(PATH);
         if (dryRun || !isRunning(run)) {
-            Map<?, ?> plan = daemon.get(PATH + "/plan");
+            JsonView plan = daemon.api().get(PATH + "/plan");
             print(plan);
-            if (dryRun || JsonFields.objects(plan, "Moves").isEmpty()) {
+            if (dryRun || plan.list("Moves").isEmpty()) {
                 return CommandLine.ExitCode.OK;
             }
-            run = daemon.post(PATH, Map.of());
+            run = daemon.api().post(PATH, Map.of());
         } else {
             terminal.out().println("A rebalance is already running.");
         }
@@ -81,75 +86,71 @@ public final class RebalanceCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static boolean isRunning(Map<?, ?> run) {
+    private static boolean isRunning(JsonView run) {
         return JsonFields.text(run, "State").equals("running");
     }
 
-    private static String moves(Map<?, ?> run) {
+    private static String moves(JsonView run) {
         String count = JsonFields.text(run, "Moved");
         return count + (count.equals("1") ? " move" : " moves");
     }
 
-    private void print(Map<?, ?> plan) {
+    private void print(JsonView plan) {
         PrintWriter out = terminal.out();
-        List<Map<?, ?>> moves = JsonFields.objects(plan, "Moves");
+        List<JsonView> moves = plan.list("Moves");
         if (moves.isEmpty()) {
             out.println("No move would make the cluster more even.");
         } else {
             printTable(List.of("TASK", "FROM", "TO"), moves, "Task", "From", "To");
-            if (Boolean.TRUE.equals(plan.get("Truncated"))) {
+            if (plan.flag("Truncated")) {
                 out.println("More moves are planned after these.");
             }
             out.println();
-            printTable(
-                    List.of("NODE", "TASKS", "AFTERWARDS"),
-                    JsonFields.objects(plan, "Nodes"),
-                    "Name",
-                    "Before",
-                    "After");
+            printTable(List.of("NODE", "TASKS", "AFTERWARDS"), plan.list("Nodes"), "Name", "Before", "After");
         }
-        for (Map<?, ?> skipped : JsonFields.objects(plan, "Skipped")) {
+        for (JsonView skipped : plan.list("Skipped")) {
             out.println("Service " + JsonFields.text(skipped, "Service") + " stays: "
                     + JsonFields.text(skipped, "Reason") + ".");
         }
-        if (Boolean.TRUE.equals(plan.get("Unsettled"))) {
+        if (plan.flag("Unsettled")) {
             out.println("Tasks that are not running yet stay where they are.");
         }
     }
 
-    private void printTable(List<String> header, List<Map<?, ?>> objects, String... keys) {
+    private void printTable(List<String> header, List<JsonView> objects, String... keys) {
         List<List<String>> rows = new ArrayList<>(List.of(header));
         objects.forEach(object -> rows.add(
                 Stream.of(keys).map(key -> JsonFields.text(object, key)).toList()));
         TextTable.lines(rows).forEach(terminal.out()::println);
     }
 
-    private Map<?, ?> follow(Map<?, ?> started) throws IOException, InterruptedException {
-        Map<?, ?> run = started;
+    private JsonView follow(JsonView started) throws IOException, InterruptedException {
+        JsonView run = started;
+        PollLoop.OutageLimit outage = terminal.outageLimit("the rebalance");
         String printed = "";
         while (isRunning(run)) {
-            if (run.get("Current") instanceof Map<?, ?> move
-                    && !JsonFields.text(move, "TaskID").equals(printed)) {
+            JsonView move = run.at("Current");
+            if (move.has() && !JsonFields.text(move, "TaskID").equals(printed)) {
                 printed = JsonFields.text(move, "TaskID");
                 terminal.out()
                         .println("Moving " + JsonFields.text(move, "Task") + " from " + JsonFields.text(move, "From")
                                 + " to " + JsonFields.text(move, "To") + ".");
             }
-            run = Polling.next(terminal, daemon, PATH, "the rebalance");
+            run = POLL.until(_ -> outage.attempt(() -> daemon.api().get(PATH)));
         }
         return run;
     }
 
-    private void finish(Map<?, ?> run) throws IOException {
-        List<String> failures = JsonFields.objects(run, "Failures").stream()
+    private void finish(JsonView run) throws IOException {
+        List<String> failures = run.list("Failures").stream()
                 .map(failure -> JsonFields.message(failure, "Error"))
                 .toList();
         if (!failures.isEmpty()) {
-            throw new DaemonClient.RequestException("the rebalance is incomplete after " + moves(run) + ": "
-                    + String.join("\n", failures) + "\nThe tasks of these services keep running where they are.");
+            throw new IOException("the rebalance is incomplete after " + moves(run) + ": " + String.join("\n", failures)
+                    + "\nThe tasks of these services keep running where they are.");
         }
         if (JsonFields.text(run, "State").equals("cancelled")) {
-            throw new DaemonClient.RequestException("the rebalance was cancelled after " + moves(run));
+            throw new IOException("the rebalance was cancelled after " + moves(run));
         }
         terminal.out().println("Rebalanced with " + moves(run) + ".");
     }

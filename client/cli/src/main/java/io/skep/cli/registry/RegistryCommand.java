@@ -3,6 +3,7 @@ package io.skep.cli.registry;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +56,7 @@ public final class RegistryCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Option(
                 names = "--port",
@@ -83,8 +84,8 @@ public final class RegistryCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            var _ = engine.post(
-                    PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays, "PullThrough", upstreams));
+            var _ = daemon.api()
+                    .post(PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays, "PullThrough", upstreams));
             String name = "localhost:" + port + "/app:1";
             terminal.out().println("The registry is enabled. To use it, run on any manager:");
             terminal.out().println("  docker build -t " + name + " . && docker push " + name);
@@ -106,7 +107,7 @@ public final class RegistryCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Option(names = "--all", description = "Also remove all images")
         private boolean all;
@@ -117,7 +118,7 @@ public final class RegistryCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            var _ = engine.post(PATH, Map.of("Enabled", false, "RemoveImages", all));
+            var _ = daemon.api().post(PATH, Map.of("Enabled", false, "RemoveImages", all));
             terminal.out().println("The registry is disabled" + (all ? " and its images are removed." : "."));
             return CommandLine.ExitCode.OK;
         }
@@ -131,7 +132,7 @@ public final class RegistryCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         private ListImages(CommandContext terminal) {
             this.terminal = terminal;
@@ -139,12 +140,12 @@ public final class RegistryCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<?, ?> registry = engine.get(PATH);
-            List<Map<?, ?>> images = JsonFields.objects(registry, "Images");
+            JsonView registry = daemon.api().get(PATH);
+            List<JsonView> images = registry.list("Images");
             String managers = JsonFields.text(registry, "Managers");
             terminal.out()
                     .println(
-                            Boolean.TRUE.equals(registry.get("Enabled"))
+                            registry.flag("Enabled")
                                     ? "localhost:" + JsonFields.text(registry, "Port") + " on every node"
                                     : "The registry is disabled; enable it with: skep registry up");
             int width = images.stream()
@@ -153,8 +154,8 @@ public final class RegistryCommand implements Runnable {
                     .orElse(0);
             String row = "%-" + Math.max(width, 20) + "s  %-12s  %-9s  %-20s  %s";
             terminal.out().println(row.formatted("IMAGE", "DIGEST", "SIZE", "PUSHED", "COPIES"));
-            for (Map<?, ?> image : images) {
-                long bytes = Long.parseLong(JsonFields.text(image, "Size"));
+            for (JsonView image : images) {
+                long bytes = image.number("Size");
                 String digest = JsonFields.text(image, "Digest").replace("sha256:", "");
                 terminal.out()
                         .println(row.formatted(
@@ -176,7 +177,7 @@ public final class RegistryCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DaemonClient engine = new DaemonClient();
+        private DaemonClient daemon = new DaemonClient();
 
         @Parameters(arity = "1..*", paramLabel = "IMAGE", description = "Image name, as shown by \"skep registry ls\"")
         private List<String> names = List.of();
@@ -188,7 +189,7 @@ public final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             for (String name : names) {
-                var _ = engine.post(PATH, Map.of("Remove", name));
+                var _ = daemon.api().post(PATH, Map.of("Remove", name));
                 terminal.out().println(name);
             }
             return CommandLine.ExitCode.OK;

@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Map;
@@ -39,7 +40,7 @@ public final class RegistryRestoreCommand implements Callable<Integer> {
     }
 
     public static void restore(DaemonClient daemon, CommandContext terminal, @Nullable Instant at) throws IOException {
-        Map<?, ?> response = daemon.post("/skep/registry/restore", Map.of("At", at == null ? "" : at.toString()));
+        JsonView response = daemon.api().post("/skep/registry/restore", Map.of("At", at == null ? "" : at.toString()));
         terminal.out().println("Restored the registry's images from " + ResponseText.describeSnapshot(response) + ".");
         ResponseText.printWarnings(terminal, response);
     }

@@ -2,9 +2,10 @@ package io.skep.cli.secret;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
-import io.skep.cli.command.Polling;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -30,6 +31,8 @@ import picocli.CommandLine.Parameters;
 final class RotateCommand implements Callable<Integer> {
     /** The daemon accepts less, so it rejects a file that is cut off here, and states its limit. */
     private static final int READ_BYTES_MAX = 1_024_000;
+
+    private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(500), 2);
 
     private final CommandContext terminal;
     private final String kind;
@@ -73,23 +76,24 @@ final class RotateCommand implements Callable<Integer> {
         if (timeout != null) {
             request.put("Timeout", TimeUnit.NANOSECONDS.convert(timeout));
         }
-        Map<?, ?> response = daemon.post(path + "/rotate", request);
+        JsonView response = daemon.api().post(path + "/rotate", request);
         String version = "Version " + JsonFields.text(response, "Version") + " of " + kind + " "
                 + JsonFields.text(response, "Name");
-        boolean changed = Boolean.TRUE.equals(response.get("Changed"));
+        boolean changed = response.flag("Changed");
         terminal.out()
                 .println(version
                         + (!changed
                                 ? " already has this content."
                                 : dryRun ? " would become current." : " is now current."));
-        List<String> services = JsonFields.objects(response, "Services").stream()
+        List<String> services = response.list("Services").stream()
                 .map(service -> JsonFields.text(service, "Name"))
                 .toList();
         if (!services.isEmpty()) {
             terminal.out().println((dryRun ? "Would update " : "Updating ") + String.join(", ", services) + ".");
         }
+        JsonView rotation = response.at("Rotation");
         if (!detach
-                && response.get("Rotation") instanceof Map<?, ?> rotation
+                && rotation.has()
                 && (!services.isEmpty() || JsonFields.text(rotation, "State").equals("rolling"))) {
             follow(path + "/versions", rotation);
         }
@@ -109,12 +113,13 @@ final class RotateCommand implements Callable<Integer> {
         }
     }
 
-    private void follow(String path, Map<?, ?> started) throws IOException, InterruptedException {
-        Map<?, ?> rotation = started;
+    private void follow(String path, JsonView started) throws IOException, InterruptedException {
+        JsonView rotation = started;
+        PollLoop.OutageLimit outage = terminal.outageLimit("the rotation");
         Set<String> reported = new HashSet<>();
         while (!JsonFields.text(rotation, "State").equals("rolled-back")) {
             boolean completed = JsonFields.text(rotation, "State").equals("completed");
-            for (Map<?, ?> service : JsonFields.objects(rotation, "Services")) {
+            for (JsonView service : rotation.list("Services")) {
                 if ((completed || JsonFields.text(service, "State").equals("updated"))
                         && reported.add(JsonFields.text(service, "ID"))) {
                     terminal.out().println("  " + JsonFields.text(service, "Name") + ": updated");
@@ -124,15 +129,15 @@ final class RotateCommand implements Callable<Integer> {
                 terminal.out().println("Rotated " + kind + " " + name + ".");
                 return;
             }
-            if (!(Polling.next(terminal, daemon, path, "the rotation").get("Rotation") instanceof Map<?, ?> next)
-                    || !JsonFields.text(next, "StartedAt").equals(JsonFields.text(started, "StartedAt"))) {
-                throw new DaemonClient.RequestException("this rotation has ended and the " + kind
-                        + " has changed again; see \"skep " + kind + " versions " + name + "\"");
+            JsonView next = POLL.until(_ -> outage.attempt(() -> daemon.api().get(path)))
+                    .at("Rotation");
+            if (!next.has() || !JsonFields.text(next, "StartedAt").equals(JsonFields.text(started, "StartedAt"))) {
+                throw new IOException("this rotation has ended and the " + kind + " has changed again; see \"skep "
+                        + kind + " versions " + name + "\"");
             }
             rotation = next;
         }
-        throw new DaemonClient.RequestException(
-                "failed to rotate " + kind + " " + name + ": " + JsonFields.message(rotation, "Error")
-                        + "\nThe previous version is current again, and its services are being rolled back.");
+        throw new IOException("failed to rotate " + kind + " " + name + ": " + JsonFields.message(rotation, "Error")
+                + "\nThe previous version is current again, and its services are being rolled back.");
     }
 }

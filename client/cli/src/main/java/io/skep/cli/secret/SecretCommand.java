@@ -1,7 +1,6 @@
 package io.skep.cli.secret;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import picocli.CommandLine;
@@ -48,8 +47,7 @@ public final class SecretCommand implements Runnable {
     /** Returns the API path of a secret or config. */
     static String path(String kind, String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
-            throw new DaemonClient.RequestException(
-                    "invalid " + kind + " name \"" + name + "\"; see \"docker " + kind + " ls\"");
+            throw new IOException("invalid " + kind + " name \"" + name + "\"; see \"docker " + kind + " ls\"");
         }
         return "/skep/" + kind + "s/" + ApiRequest.encode(name);
     }

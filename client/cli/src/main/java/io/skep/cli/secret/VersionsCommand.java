@@ -4,10 +4,10 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -33,27 +33,26 @@ final class VersionsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = daemon.get(SecretCommand.path(kind, name) + "/versions");
+        JsonView response = daemon.api().get(SecretCommand.path(kind, name) + "/versions");
         List<List<String>> rows = new ArrayList<>(List.of(List.of("VERSION", "ID", "CREATED", "STATUS", "SERVICES")));
-        for (Map<?, ?> version : JsonFields.objects(response, "Versions")) {
-            List<String> services = JsonFields.objects(version, "Services").stream()
+        for (JsonView version : response.list("Versions")) {
+            List<String> services = version.list("Services").stream()
                     .map(service -> JsonFields.text(service, "Name"))
                     .toList();
             rows.add(List.of(
                     JsonFields.text(version, "Version"),
                     JsonFields.text(version, "ID"),
                     JsonFields.text(version, "CreatedAt").replaceAll("\\..*Z$", "Z"),
-                    Boolean.TRUE.equals(version.get("Current")) ? "current" : "old",
+                    version.flag("Current") ? "current" : "old",
                     services.isEmpty() ? "-" : String.join(",", services)));
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
-        if (response.get("Rotation") instanceof Map<?, ?> rotation) {
+        JsonView rotation = response.at("Rotation");
+        if (rotation.has()) {
             terminal.out()
                     .println("Rotation to version " + JsonFields.text(rotation, "Version") + ": "
                             + JsonFields.text(rotation, "State")
-                            + (rotation.containsKey("Error")
-                                    ? " (" + JsonFields.message(rotation, "Error") + ")"
-                                    : ""));
+                            + (rotation.has("Error") ? " (" + JsonFields.message(rotation, "Error") + ")" : ""));
         }
         return CommandLine.ExitCode.OK;
     }

@@ -8,7 +8,6 @@ import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.StackWaiter.Failure;
 import io.skep.dashboard.UserErrorText;
 import java.io.PrintWriter;
-import java.util.Map;
 
 /** Prints the progress and the failures of the stack commands. */
 record StackOutput(CommandContext terminal) {
@@ -27,8 +26,8 @@ record StackOutput(CommandContext terminal) {
             err.println();
             err.println("Service " + cause.service() + " did not come up: "
                     + printable(UserErrorText.clean(cause.status())));
-            if (cause.why().value() instanceof Map<?, ?> why) {
-                WhyCommand.print(why, err);
+            if (cause.why().has()) {
+                WhyCommand.print(cause.why(), err);
             }
             if (!cause.log().isEmpty()) {
                 err.println();

@@ -1,7 +1,6 @@
 package io.skep.cli.status;
 
 import static io.skep.cli.engine.JsonFields.message;
-import static io.skep.cli.engine.JsonFields.objects;
 import static io.skep.cli.engine.JsonFields.text;
 import static io.skep.cli.engine.JsonFields.texts;
 
@@ -9,12 +8,13 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ManagerContexts;
+import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
+import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -54,25 +54,25 @@ public final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> status = fetch();
+        JsonView status = fetch();
         if (format.isJson()) {
-            terminal.out().println(DaemonClient.json(status));
+            terminal.printJson(status);
         } else {
             print(status, all, terminal.out());
         }
-        return Boolean.TRUE.equals(status.get("Healthy")) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        return status.flag("Healthy") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
     /** Asks the cluster's other managers if the chosen one does not respond. */
-    private Map<?, ?> fetch() throws IOException {
+    private JsonView fetch() throws IOException {
         try {
-            return daemon.get(PATH);
-        } catch (DaemonClient.NoResponseException failure) {
+            return daemon.api().get(PATH);
+        } catch (ApiExchange.UnreachableException failure) {
             for (String context : ManagerContexts.otherThan(daemon)) {
                 terminal.err().println("No response; trying the context " + context + ".");
                 try {
-                    return new DaemonClient(null, context).get(PATH);
-                } catch (DaemonClient.RequestException e) {
+                    return new DaemonClient(null, context).api().get(PATH);
+                } catch (IOException e) {
                     terminal.err().println(context + ": " + e.getMessage());
                 }
             }
@@ -80,17 +80,17 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    static void print(Map<?, ?> status, boolean all, PrintWriter out) {
+    static void print(JsonView status, boolean all, PrintWriter out) {
         printSummary(status, out);
-        List<Map<?, ?>> findings = objects(status, "Findings");
-        List<Map<?, ?>> notices = objects(status, "Notices");
+        List<JsonView> findings = status.list("Findings");
+        List<JsonView> notices = status.list("Notices");
         if (findings.isEmpty() && notices.isEmpty()) {
             out.println();
             out.println("Nothing needs attention.");
         }
         int detailed = all ? findings.size() : DETAILED_MAX;
         for (int i = 0; i < findings.size(); i++) {
-            Map<?, ?> finding = findings.get(i);
+            JsonView finding = findings.get(i);
             if (i <= detailed) {
                 out.println();
             }
@@ -105,7 +105,8 @@ public final class StatusCommand implements Callable<Integer> {
                 WhyCommand.printHints(finding, out);
             }
         }
-        if (status.get("More") instanceof Number more && more.longValue() > 0) {
+        long more = status.number("More");
+        if (more > 0) {
             out.println("and " + more + " more");
         }
         printNotices(notices, all, out);
@@ -115,10 +116,10 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private static void printNotices(List<Map<?, ?>> notices, boolean all, PrintWriter out) {
+    private static void printNotices(List<JsonView> notices, boolean all, PrintWriter out) {
         int shown = all ? notices.size() : Math.min(notices.size(), DETAILED_MAX);
         for (int i = 0; i < shown; i++) {
-            Map<?, ?> notice = notices.get(i);
+            JsonView notice = notices.get(i);
             if (all || i == 0) {
                 out.println();
             }
@@ -134,15 +135,16 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private static void printSummary(Map<?, ?> status, PrintWriter out) {
-        if (!(status.get("Quorum") instanceof Map<?, ?> quorum
-                && status.get("Nodes") instanceof Map<?, ?> nodes
-                && status.get("Services") instanceof Map<?, ?> services)) {
+    private static void printSummary(JsonView status, PrintWriter out) {
+        JsonView quorum = status.at("Quorum");
+        JsonView nodes = status.at("Nodes");
+        JsonView services = status.at("Services");
+        if (!quorum.has() || !nodes.has() || !services.has()) {
             out.println(text(status, "Node") + " is not a running manager, so only this node was checked.");
             return;
         }
-        out.println("Quorum     " + (Boolean.TRUE.equals(quorum.get("Available")) ? "ok" : "lost")
-                + (quorum.containsKey("Managers")
+        out.println("Quorum     " + (quorum.flag("Available") ? "ok" : "lost")
+                + (quorum.has("Managers")
                         ? ", " + text(quorum, "Reachable") + "/" + text(quorum, "Managers") + " managers reachable"
                         : "")
                 + (text(quorum, "Leader").isEmpty() ? "" : ", leader " + text(quorum, "Leader")));

@@ -5,13 +5,13 @@ import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.OutputFormat;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -95,18 +95,20 @@ public final class TopCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = raw.escaping().out();
         if (format == OutputFormat.JSON) {
-            out.println(DaemonClient.json(daemon.get(PATH + "?tasks=1")));
+            raw.escaping().printJson(daemon.api().get(PATH + "?tasks=1"));
         } else if (noStream || !CommandContext.hasTerminal()) {
-            new UsageTables(daemon.get(PATH), order).lines(Integer.MAX_VALUE).forEach(out::println);
+            new UsageTables(daemon.api().get(PATH), order)
+                    .lines(Integer.MAX_VALUE)
+                    .forEach(out::println);
         } else {
-            refresh(daemon.get(PATH));
+            refresh(daemon.api().get(PATH));
         }
         return CommandLine.ExitCode.OK;
     }
 
     /** Once the first request has succeeded, it outlasts a restart of the manager. */
-    private void refresh(Map<?, ?> first) throws InterruptedException {
-        Map<?, ?> usage = first;
+    private void refresh(JsonView first) throws InterruptedException {
+        JsonView usage = first;
         String failure = "";
         while (true) {
             ScreenSize size = screenSize();
@@ -120,7 +122,7 @@ public final class TopCommand implements Callable<Integer> {
             raw.out().flush();
             Thread.sleep(interval);
             try {
-                usage = daemon.get(PATH);
+                usage = daemon.api().get(PATH);
                 failure = "";
             } catch (IOException e) {
                 failure = JsonFields.printable(e.getMessage());

@@ -1,15 +1,14 @@
 package io.skep.cli.status;
 
-import static io.skep.cli.engine.JsonFields.objects;
 import static io.skep.cli.engine.JsonFields.text;
 
 import io.skep.cli.command.TextTable;
+import io.skep.common.JsonView;
 import io.skep.control.model.DisplayFormat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /** Lays out a response of {@code /skep/usage} as the two tables of {@code skep top}. */
@@ -17,8 +16,8 @@ final class UsageTables {
     private static final String NONE = "-";
     private static final int ROWS_MIN = 2;
 
-    private final List<Map<?, ?>> nodes;
-    private final List<Map<?, ?>> services;
+    private final List<JsonView> nodes;
+    private final List<JsonView> services;
 
     enum Order {
         CPU,
@@ -26,20 +25,20 @@ final class UsageTables {
         NAME
     }
 
-    UsageTables(Map<?, ?> usage, Order order) {
-        nodes = sorted(objects(usage, "Nodes"), node -> switch (order) {
+    UsageTables(JsonView usage, Order order) {
+        nodes = sorted(usage.list("Nodes"), node -> switch (order) {
             case CPU -> share(node, "CPU", "CPUs");
             case MEMORY -> share(node, "MemoryUsedBytes", "MemoryBytes");
             case NAME -> 0;
         });
-        services = sorted(objects(usage, "Services"), service -> switch (order) {
-            case CPU -> number(service, "CPU");
-            case MEMORY -> number(service, "MemoryBytes");
+        services = sorted(usage.list("Services"), service -> switch (order) {
+            case CPU -> service.decimal("CPU");
+            case MEMORY -> service.decimal("MemoryBytes");
             case NAME -> 0;
         });
     }
 
-    private static List<Map<?, ?>> sorted(List<Map<?, ?>> rows, ToDoubleFunction<Map<?, ?>> load) {
+    private static List<JsonView> sorted(List<JsonView> rows, ToDoubleFunction<JsonView> load) {
         return rows.stream()
                 .sorted(Comparator.comparingDouble(load).reversed().thenComparing(row -> text(row, "Name")))
                 .toList();
@@ -73,8 +72,9 @@ final class UsageTables {
         return lines;
     }
 
-    private static List<String> nodeRow(Map<?, ?> node) {
-        if (!(node.get("Host") instanceof Map<?, ?> host)) {
+    private static List<String> nodeRow(JsonView node) {
+        JsonView host = node.at("Host");
+        if (!host.has()) {
             return List.of(text(node, "Name"), NONE, NONE, NONE, NONE, NONE, NONE, text(node, "Error"));
         }
         return List.of(
@@ -84,13 +84,13 @@ final class UsageTables {
                 percent(share(node, "MemoryUsedBytes", "MemoryBytes")),
                 bytes(host, "MemoryUsedBytes") + " / " + bytes(host, "MemoryBytes"),
                 percent(share(node, "DiskUsedBytes", "DiskBytes")),
-                host.containsKey("Temperature") ? Math.round(number(host, "Temperature")) + "°C" : NONE,
+                host.has("Temperature") ? Math.round(host.decimal("Temperature")) + "°C" : NONE,
                 "");
     }
 
-    private static List<String> serviceRow(Map<?, ?> service) {
-        long measured = (long) number(service, "Tasks");
-        long running = Math.max(measured, (long) number(service, "Running"));
+    private static List<String> serviceRow(JsonView service) {
+        long measured = service.number("Tasks");
+        long running = Math.max(measured, service.number("Running"));
         return List.of(
                 text(service, "Name"),
                 Long.toString(running),
@@ -100,25 +100,20 @@ final class UsageTables {
     }
 
     /** Returns a ratio of a node's host; -1 sorts the nodes without one last. */
-    private static double share(Map<?, ?> node, String part, String whole) {
-        return node.get("Host") instanceof Map<?, ?> host && number(host, whole) > 0
-                ? number(host, part) / number(host, whole)
-                : -1;
+    private static double share(JsonView node, String part, String whole) {
+        JsonView host = node.at("Host");
+        return host.decimal(whole) > 0 ? host.decimal(part) / host.decimal(whole) : -1;
     }
 
     private static String percent(double share) {
         return share < 0 ? NONE : Math.round(share * 100) + "%";
     }
 
-    private static String cores(Map<?, ?> object) {
-        return String.format(Locale.ROOT, "%.2f", number(object, "CPU"));
+    private static String cores(JsonView object) {
+        return String.format(Locale.ROOT, "%.2f", object.decimal("CPU"));
     }
 
-    private static String bytes(Map<?, ?> object, String key) {
-        return DisplayFormat.bytes((long) number(object, key));
-    }
-
-    private static double number(Map<?, ?> object, String key) {
-        return object.get(key) instanceof Number number ? number.doubleValue() : 0;
+    private static String bytes(JsonView object, String key) {
+        return DisplayFormat.bytes(object.number(key));
     }
 }

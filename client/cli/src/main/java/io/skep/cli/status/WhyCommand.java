@@ -1,19 +1,18 @@
 package io.skep.cli.status;
 
 import static io.skep.cli.engine.JsonFields.message;
-import static io.skep.cli.engine.JsonFields.objects;
 import static io.skep.cli.engine.JsonFields.printable;
 import static io.skep.cli.engine.JsonFields.text;
 import static io.skep.cli.engine.JsonFields.texts;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +31,7 @@ public final class WhyCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
-    private DaemonClient engine = new DaemonClient();
+    private DaemonClient daemon = new DaemonClient();
 
     @Option(
             names = "--type",
@@ -50,23 +49,24 @@ public final class WhyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = engine.get(
-                "/skep/why/" + ApiRequest.encode(name) + (type.isEmpty() ? "" : "?type=" + ApiRequest.encode(type)));
+        JsonView response = daemon.api()
+                .get("/skep/why/" + ApiRequest.encode(name)
+                        + (type.isEmpty() ? "" : "?type=" + ApiRequest.encode(type)));
         print(response, terminal.out());
         return 0;
     }
 
-    public static void print(Map<?, ?> response, PrintWriter out) {
+    public static void print(JsonView response, PrintWriter out) {
         out.println(text(response, "Name") + ": " + message(response, "Summary"));
-        for (Map<?, ?> finding : objects(response, "Findings")) {
+        for (JsonView finding : response.list("Findings")) {
             out.println();
             out.println(names(finding, "Subjects") + ": " + message(finding, "Text"));
-            List<Map<?, ?>> nodes = objects(finding, "Nodes");
+            List<JsonView> nodes = finding.list("Nodes");
             int width = nodes.stream()
                     .mapToInt(node -> names(node, "Names").length())
                     .max()
                     .orElse(0);
-            for (Map<?, ?> node : nodes) {
+            for (JsonView node : nodes) {
                 String who = names(node, "Names");
                 out.println("  " + who + " ".repeat(width - who.length()) + "  "
                         + UserErrorText.clean(String.join("; ", texts(node, "Reasons"))));
@@ -75,23 +75,20 @@ public final class WhyCommand implements Callable<Integer> {
         }
     }
 
-    public static void printHints(Map<?, ?> finding, PrintWriter out) {
-        for (Map<?, ?> hint : objects(finding, "Hints")) {
+    public static void printHints(JsonView finding, PrintWriter out) {
+        for (JsonView hint : finding.list("Hints")) {
             out.println("  > " + message(hint, "Text"));
-            if (hint.get("Command") instanceof String commands) {
-                commands.lines().forEach(command -> out.println("      " + printable(command)));
-            }
+            hint.text("Command").lines().forEach(command -> out.println("      " + printable(command)));
         }
     }
 
-    private static String names(Map<?, ?> object, String key) {
+    private static String names(JsonView object, String key) {
         String names = String.join(", ", texts(object, key));
-        if (!(object.get("More") instanceof Number more) || more.intValue() == 0) {
+        long more = object.number("More");
+        if (more == 0) {
             return names;
         }
         // What may not be named is only counted.
-        return names.isEmpty()
-                ? more.intValue() + (more.intValue() == 1 ? " node" : " nodes")
-                : names + " and " + more.intValue() + " more";
+        return names.isEmpty() ? more + (more == 1 ? " node" : " nodes") : names + " and " + more + " more";
     }
 }

@@ -1,7 +1,6 @@
 package io.skep.cli.transfer;
 
 import com.google.protobuf.ByteString;
-import io.skep.cli.engine.DaemonClient.RequestException;
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeEntry;
 import io.skep.engine.record.TreeMetadata;
@@ -67,7 +66,7 @@ public final class DirectoryDownload {
         if (Files.exists(root)
                 && !Files.isRegularFile(root.resolve(MARKER))
                 && (!Files.isDirectory(root) || !LocalFiles.children(root).isEmpty())) {
-            throw new RequestException(root + " is not an empty directory; choose a new or empty one");
+            throw new IOException(root + " is not an empty directory; choose a new or empty one");
         }
     }
 
@@ -83,7 +82,7 @@ public final class DirectoryDownload {
         }
         digested.flush();
         if (!ByteString.copyFrom(digest.digest()).equals(change.getPassEnd().getDigest())) {
-            throw new RequestException("verification failed: the files in " + root
+            throw new IOException("verification failed: the files in " + root
                     + " differ from the volume's; check the disk, and repeat the command");
         }
         if (LocalFiles.LINUX) {
@@ -279,12 +278,12 @@ public final class DirectoryDownload {
         for (String name : path.substring(LocalFiles.ROOT.length() + 1).split("/", -1)) {
             boolean special = name.isEmpty() || name.equals(".") || name.equals("..") || name.indexOf(0) >= 0;
             if (special || (!LocalFiles.UNIX && name.matches("(?s).*[\\\\:*?\"<>|\\p{Cntrl}].*"))) {
-                throw new RequestException("this computer cannot store " + path + "; export to a node's directory");
+                throw new IOException("this computer cannot store " + path + "; export to a node's directory");
             }
             file = file.resolve(LocalFiles.path(name));
         }
         if (file.equals(root.resolve(MARKER))) {
-            throw new RequestException("the volume has a file " + MARKER + " of an unfinished export; delete it first");
+            throw new IOException("the volume has a file " + MARKER + " of an unfinished export; delete it first");
         }
         return file;
     }
@@ -298,7 +297,7 @@ public final class DirectoryDownload {
         Files.deleteIfExists(file);
     }
 
-    private static RequestException invalid() {
-        return new RequestException("unexpected response from the node");
+    private static IOException invalid() {
+        return new IOException("unexpected response from the node");
     }
 }

@@ -2,7 +2,6 @@ package io.skep.cli.transfer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.cli.engine.DaemonClient.RequestException;
 import io.skep.common.files.FileTree;
 import io.skep.control.model.DisplayFormat;
 import io.skep.engine.record.TreeBlock;
@@ -101,7 +100,7 @@ public final class DirectoryUpload {
             send(root, LocalFiles.ROOT);
         }
         if (new Survey().add(root).fingerprint != total.fingerprint) {
-            throw new RequestException(root + " changed during the import; stop the application that writes to it,"
+            throw new IOException(root + " changed during the import; stop the application that writes to it,"
                     + " and repeat the command");
         }
         digested.flush();
@@ -113,7 +112,7 @@ public final class DirectoryUpload {
         progress.accept("sent " + DisplayFormat.bytes(sentBytes) + "; verifying " + DisplayFormat.bytes(total.bytes)
                 + " in " + total.files + " files");
         if (!node.read(TreeVerdict.parser()).getIdentical()) {
-            throw new RequestException("verification failed: the node's copy differs from " + root
+            throw new IOException("verification failed: the node's copy differs from " + root
                     + "; check the node's disk, and repeat the command");
         }
     }

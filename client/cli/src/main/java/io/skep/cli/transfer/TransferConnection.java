@@ -12,7 +12,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.DaemonClient.RequestException;
+import io.skep.cli.engine.DaemonResponses;
 import io.skep.common.TransferFrame;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
@@ -66,14 +66,14 @@ public final class TransferConnection implements AutoCloseable {
         try {
             ApiExchange exchange = ApiExchange.send(connection, request);
             if (exchange.status() != 101) {
-                throw DaemonClient.rejection(exchange);
+                throw DaemonResponses.rejection(exchange.status(), exchange.readBody(BUFFER_BYTES));
             }
             TransferConnection transfer = new TransferConnection(connection, exchange, progress, warnings);
             transfer.reader.start();
             return transfer;
         } catch (IOException e) {
             connection.close();
-            throw new RequestException(String.valueOf(e.getMessage()));
+            throw e;
         } finally {
             request.release();
         }
@@ -122,7 +122,7 @@ public final class TransferConnection implements AutoCloseable {
             throw new InterruptedIOException("interrupted");
         }
         if (frame.type() != type) {
-            throw new RequestException(
+            throw new IOException(
                     frame.type() == TransferFrame.ERROR ? frame.text() : "unexpected response from the node");
         }
         return frame;
@@ -132,7 +132,7 @@ public final class TransferConnection implements AutoCloseable {
         int first = data.read();
         int length = CodedInputStream.readRawVarint32(first, data);
         if (length < 0 || length > TransferFrame.PAYLOAD_BYTES_MAX) {
-            throw new RequestException("unexpected response from the node");
+            throw new IOException("unexpected response from the node");
         }
         return parser.parseFrom(data.readNBytes(length));
     }

@@ -3,6 +3,7 @@ package io.skep.cli.volume;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -38,7 +39,7 @@ final class VolumeAdoptCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = daemon.post(VolumeCommand.path(name) + "/adopt", Map.of("Node", node));
+        JsonView response = daemon.api().post(VolumeCommand.path(name) + "/adopt", Map.of("Node", node));
         terminal.out().println("Volume " + name + " is pinned to node " + JsonFields.text(response, "Node") + ".");
         VolumeCommand.printStaleCopies(terminal, name, response);
         return CommandLine.ExitCode.OK;

@@ -4,9 +4,9 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.transfer.TransferConnection;
+import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
-import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,7 +51,7 @@ public final class VolumeCommand implements Runnable {
     /** Returns the API path of a volume. */
     public static String path(String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
-            throw new DaemonClient.RequestException("invalid volume name \"" + name + "\"; see \"skep volume ls\"");
+            throw new IOException("invalid volume name \"" + name + "\"; see \"skep volume ls\"");
         }
         return PATH + "/" + ApiRequest.encode(name);
     }
@@ -65,7 +65,7 @@ public final class VolumeCommand implements Runnable {
                 text -> terminal.err().println("WARNING: " + text));
     }
 
-    static void printStaleCopies(CommandContext terminal, String name, Map<?, ?> response) {
+    static void printStaleCopies(CommandContext terminal, String name, JsonView response) {
         for (String node : JsonFields.texts(response, "StaleCopies")) {
             terminal.out()
                     .println("Node " + node + " keeps a stale copy, which no task uses. Delete it with: skep volume rm "

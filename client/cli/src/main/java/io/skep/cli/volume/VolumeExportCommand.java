@@ -1,7 +1,6 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.transfer.DirectoryDownload;
 import io.skep.cli.transfer.TransferConnection;
 import java.io.IOException;
@@ -41,7 +40,7 @@ final class VolumeExportCommand implements Callable<Integer> {
         String name = options.name();
         String directory = options.directory();
         if (directory.isEmpty()) {
-            throw new DaemonClient.RequestException("invalid directory \"\": expected a path");
+            throw new IOException("invalid directory \"\": expected a path");
         }
         String path = VolumeCommand.path(name) + "/export";
         if (node.isEmpty()) {
@@ -57,8 +56,7 @@ final class VolumeExportCommand implements Callable<Integer> {
             }
             var _ = transfer.awaitEnd();
         } catch (AccessDeniedException e) {
-            throw new DaemonClient.RequestException(
-                    "failed to write " + e.getFile() + ": permission denied; choose another directory");
+            throw new IOException("failed to write " + e.getFile() + ": permission denied; choose another directory");
         }
         terminal.out().println("Exported and verified.");
         return CommandLine.ExitCode.OK;

@@ -1,10 +1,10 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.transfer.DirectoryUpload;
 import io.skep.cli.transfer.TransferConnection;
+import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -62,7 +62,7 @@ final class VolumeImportCommand implements Callable<Integer> {
                     "specify either --node or --to; to change the node afterwards, move the volume");
         }
         if (directory.isEmpty() || (node.isEmpty() && !Files.isDirectory(Path.of(directory)))) {
-            throw new DaemonClient.RequestException(
+            throw new IOException(
                     "\"" + directory + "\" is not a directory on this computer; for one on a node, add --node NODE");
         }
         String path = VolumeCommand.path(name) + "/import";
@@ -79,13 +79,13 @@ final class VolumeImportCommand implements Callable<Integer> {
             }
             receipt = transfer.awaitEnd();
         } catch (AccessDeniedException e) {
-            throw new DaemonClient.RequestException("failed to read " + e.getFile()
+            throw new IOException("failed to read " + e.getFile()
                     + ": permission denied; run the command as root, or with --node if the directory is on a node");
         } catch (NoSuchFileException e) {
-            throw new DaemonClient.RequestException(e.getFile()
+            throw new IOException(e.getFile()
                     + " vanished during the import; stop the application that writes to it, and repeat the command");
         }
-        Map<?, ?> result = options.daemon().post(path + "/commit?" + receipt, Map.of());
+        JsonView result = options.daemon().api().post(path + "/commit?" + receipt, Map.of());
         terminal.out()
                 .println("Imported and verified. Volume " + name + " is pinned to node "
                         + JsonFields.text(result, "Node") + ".");

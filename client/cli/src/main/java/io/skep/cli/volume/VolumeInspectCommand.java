@@ -31,7 +31,7 @@ final class VolumeInspectCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (String name : names) {
-            terminal.out().println(DaemonClient.json(daemon.get(VolumeCommand.path(name) + "?size=1")));
+            terminal.printJson(daemon.api().get(VolumeCommand.path(name) + "?size=1"));
         }
         return CommandLine.ExitCode.OK;
     }

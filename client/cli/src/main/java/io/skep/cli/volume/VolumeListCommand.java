@@ -5,6 +5,7 @@ import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,26 +45,26 @@ final class VolumeListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = daemon.get(VolumeCommand.PATH + "?all=" + all + "&size=" + !noSize);
+        JsonView response = daemon.api().get(VolumeCommand.PATH + "?all=" + all + "&size=" + !noSize);
         if (json) {
-            terminal.out().println(DaemonClient.json(response));
+            terminal.printJson(response);
             return CommandLine.ExitCode.OK;
         }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP"));
-        for (Map<?, ?> volume : JsonFields.objects(response, "Volumes")) {
-            List<Map<?, ?>> copies = new ArrayList<>(JsonFields.objects(volume, "Copies"));
-            if ("".equals(volume.get("NodeID")) && !Boolean.TRUE.equals(volume.get("Ambiguous"))) {
-                copies.addFirst(Map.of("Node", NONE, "NodeID", "", "Status", "unassigned"));
-            } else if ("shared".equals(volume.get("Kind"))) {
+        for (JsonView volume : response.list("Volumes")) {
+            List<JsonView> copies = new ArrayList<>(volume.list("Copies"));
+            if (volume.has("NodeID") && volume.text("NodeID").isEmpty() && !volume.flag("Ambiguous")) {
+                copies.addFirst(new JsonView(Map.of("Node", NONE, "NodeID", "", "Status", "unassigned")));
+            } else if (volume.text("Kind").equals("shared")) {
                 // No node has a copy of it. The row names its latest writer.
-                copies.addFirst(Map.of(
+                copies.addFirst(new JsonView(Map.of(
                         "Node",
                         JsonFields.text(volume, "Node"),
                         "NodeID",
                         JsonFields.text(volume, "NodeID"),
                         "Status",
-                        volume.containsKey("Hold") ? "held" : "current"));
+                        volume.has("Hold") ? "held" : "current")));
             }
             copies.forEach(copy -> rows.add(row(volume, copy)));
         }
@@ -72,19 +73,19 @@ final class VolumeListCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static List<String> row(Map<?, ?> volume, Map<?, ?> copy) {
-        boolean used = !volume.containsKey("NodeID")
-                || JsonFields.text(volume, "NodeID").equals(JsonFields.text(copy, "NodeID"));
+    private static List<String> row(JsonView volume, JsonView copy) {
+        boolean used =
+                !volume.has("NodeID") || JsonFields.text(volume, "NodeID").equals(JsonFields.text(copy, "NodeID"));
         List<String> services = JsonFields.texts(volume, "Services");
         return List.of(
                 JsonFields.text(volume, "Name"),
                 JsonFields.text(volume, "Kind"),
                 JsonFields.text(copy, "Node"),
                 JsonFields.text(copy, "Status"),
-                copy.get("Size") instanceof Number size ? size(size.doubleValue()) : NONE,
+                copy.has("Size") ? size(copy.decimal("Size")) : NONE,
                 used && !services.isEmpty() ? String.join(",", services) : NONE,
-                used && volume.get("LastBackup") instanceof Map<?, ?> backup
-                        ? JsonFields.text(backup, "Time").replaceAll("\\..*Z$", "Z")
+                used && volume.has("LastBackup")
+                        ? JsonFields.text(volume.at("LastBackup"), "Time").replaceAll("\\..*Z$", "Z")
                         : NONE);
     }
 

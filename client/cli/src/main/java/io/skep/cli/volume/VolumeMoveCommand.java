@@ -2,10 +2,11 @@ package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
-import io.skep.cli.command.Polling;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -76,7 +77,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
         }
         String path = VolumeCommand.path(name) + "/move";
         if (cancel) {
-            Map<?, ?> move = daemon.delete(path);
+            JsonView move = daemon.api().delete(path);
             terminal.out()
                     .println("Cancelled the move. " + volumes(move, "Volume", " stays", " stay") + " on node "
                             + JsonFields.text(move, "From") + ".");
@@ -86,14 +87,14 @@ final class VolumeMoveCommand implements Callable<Integer> {
         if (keep != null) {
             request.put("Retention", TimeUnit.NANOSECONDS.convert(keep));
         }
-        Map<?, ?> move = daemon.post(path, request);
+        JsonView move = daemon.api().post(path, request);
         terminal.out()
                 .println("Moving " + volumes(move, "volume", "", "") + " from " + JsonFields.text(move, "From") + " to "
                         + JsonFields.text(move, "To") + ".");
         return detach ? CommandLine.ExitCode.OK : finish(follow(path, move));
     }
 
-    private static String volumes(Map<?, ?> move, String noun, String singular, String plural) {
+    private static String volumes(JsonView move, String noun, String singular, String plural) {
         List<String> names = JsonFields.texts(move, "Volumes");
         return names.size() == 1
                 ? noun + " " + names.getFirst() + singular
@@ -101,8 +102,9 @@ final class VolumeMoveCommand implements Callable<Integer> {
     }
 
     /** Prints each new status, and returns the move when it has ended. */
-    private Map<?, ?> follow(String path, Map<?, ?> started) throws IOException, InterruptedException {
-        Map<?, ?> move = started;
+    private JsonView follow(String path, JsonView started) throws IOException, InterruptedException {
+        JsonView move = started;
+        PollLoop.OutageLimit outage = terminal.outageLimit("the move");
         String printed = "";
         while (!List.of("completed", "failed", "cancelled").contains(JsonFields.text(move, "Phase"))) {
             String message = JsonFields.text(move, "Message");
@@ -110,31 +112,29 @@ final class VolumeMoveCommand implements Callable<Integer> {
                 terminal.out().println("  " + message);
                 printed = message;
             }
-            move = Polling.get(
-                    terminal,
-                    daemon,
-                    path + "?after=" + ApiRequest.encode(JsonFields.text(move, "Version")),
-                    "the move");
+            String nextChange = path + "?after=" + ApiRequest.encode(JsonFields.text(move, "Version"));
+            move = PollLoop.every(Duration.ofSeconds(1))
+                    .until(_ -> outage.attempt(() -> daemon.api().get(nextChange)));
             if (!JsonFields.text(move, "ID").equals(JsonFields.text(started, "ID"))) {
-                throw new DaemonClient.RequestException(
+                throw new IOException(
                         "this move has ended and another has started; see \"skep volume inspect " + name + "\"");
             }
         }
         return move;
     }
 
-    private int finish(Map<?, ?> move) throws IOException {
+    private int finish(JsonView move) throws IOException {
         String source = JsonFields.text(move, "From");
         String phase = JsonFields.text(move, "Phase");
         if (!phase.equals("completed")) {
-            throw new DaemonClient.RequestException(
+            throw new IOException(
                     "the move " + (phase.equals("cancelled") ? "was " : "") + JsonFields.text(move, "Message") + "\n"
                             + volumes(move, "Volume", " stays", " stay") + " on node " + source + ".");
         }
         terminal.out().println("Moved " + volumes(move, "volume", "", "") + " to " + JsonFields.text(move, "To") + ".");
-        if (move.get("Retention") instanceof Number nanos && nanos.longValue() > 0) {
+        if (move.number("Retention") > 0) {
             Instant expiry =
-                    Instant.parse(JsonFields.text(move, "PhaseStartedAt")).plusNanos(nanos.longValue());
+                    Instant.parse(JsonFields.text(move, "PhaseStartedAt")).plusNanos(move.number("Retention"));
             terminal.out()
                     .println("Node " + source + " keeps the old data until " + expiry.truncatedTo(ChronoUnit.SECONDS)
                             + ". To delete it now:");

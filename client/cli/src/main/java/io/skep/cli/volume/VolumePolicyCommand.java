@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -39,12 +40,13 @@ final class VolumePolicyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = policy == null ? daemon.get(PATH) : daemon.post(PATH, Map.of("Policy", policy));
+        JsonView response =
+                policy == null ? daemon.api().get(PATH) : daemon.api().post(PATH, Map.of("Policy", policy));
         terminal.out().println(JsonFields.text(response, "Policy"));
         if (policy != null) {
-            for (Map<?, ?> volume : JsonFields.objects(response, "Volumes")) {
+            for (JsonView volume : response.list("Volumes")) {
                 String node = JsonFields.text(volume, "Node");
-                if (!node.isEmpty() && !Boolean.TRUE.equals(volume.get("Ambiguous"))) {
+                if (!node.isEmpty() && !volume.flag("Ambiguous")) {
                     terminal.out()
                             .println("Volume " + JsonFields.text(volume, "Name") + " is pinned to node " + node + ".");
                 }

@@ -2,6 +2,7 @@ package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -33,7 +34,7 @@ final class VolumeReleaseCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<?, ?> response = daemon.post(VolumeCommand.path(name) + "/release", Map.of());
+        JsonView response = daemon.api().post(VolumeCommand.path(name) + "/release", Map.of());
         terminal.out().println("Volume " + name + " is released: its next task starts with an empty volume.");
         VolumeCommand.printStaleCopies(terminal, name, response);
         return CommandLine.ExitCode.OK;

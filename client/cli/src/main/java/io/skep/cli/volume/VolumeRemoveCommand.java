@@ -44,11 +44,11 @@ final class VolumeRemoveCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         // An unset shell variable must not turn the removal of one copy into that of all.
         if (node != null && node.isEmpty()) {
-            throw new DaemonClient.RequestException("--node is empty; name a node, or omit the option");
+            throw new IOException("--node is empty; name a node, or omit the option");
         }
         String query = "?force=" + force + (node == null ? "" : "&node=" + ApiRequest.encode(node));
         for (String name : names) {
-            ResponseText.printWarnings(terminal, daemon.delete(VolumeCommand.path(name) + query));
+            ResponseText.printWarnings(terminal, daemon.api().delete(VolumeCommand.path(name) + query));
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

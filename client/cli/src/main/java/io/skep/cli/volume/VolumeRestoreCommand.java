@@ -6,6 +6,7 @@ import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Map;
@@ -53,9 +54,10 @@ final class VolumeRestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         warnAboutTarget();
-        Map<?, ?> response = daemon.post(
-                VolumeCommand.path(name) + "/restore",
-                Map.of("Node", node, "At", at == null ? "" : at.toString(), "Cluster", cluster));
+        JsonView response = daemon.api()
+                .post(
+                        VolumeCommand.path(name) + "/restore",
+                        Map.of("Node", node, "At", at == null ? "" : at.toString(), "Cluster", cluster));
         terminal.out()
                 .println("Restored volume " + name + " on node " + JsonFields.text(response, "Node") + " from "
                         + ResponseText.describeSnapshot(response) + ".");
@@ -69,7 +71,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         QueryStringEncoder request = new QueryStringEncoder(VolumeCommand.path(name) + "/restore");
         request.addParam("node", node);
         try {
-            ResponseText.printWarnings(terminal, daemon.get(request.toString()));
+            ResponseText.printWarnings(terminal, daemon.api().get(request.toString()));
             terminal.err().flush();
         } catch (IOException _) {
             // Skep 0.2 has no preview, and the restore itself reports any other cause.

@@ -2,6 +2,7 @@ package io.skep.cli.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.JsonView;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -14,14 +15,15 @@ class NetCommandTest {
     @Test
     void printsDifferencesWithFixes() {
         Map<String, String> difference = Map.of("Where", "network größe", "What", "it is gone", "WayOut", "make it");
-        assertThat(NetCommand.print(Map.of("Differences", List.of(difference)), new PrintWriter(out, true)))
+        assertThat(NetCommand.print(
+                        new JsonView(Map.of("Differences", List.of(difference))), new PrintWriter(out, true)))
                 .isEqualTo(1);
         assertThat(out.toString()).isEqualTo("network größe: it is gone\n  > make it\n");
     }
 
     @Test
     void succeedsWithoutDifferences() {
-        assertThat(NetCommand.print(Map.of("Differences", List.of()), new PrintWriter(out, true)))
+        assertThat(NetCommand.print(new JsonView(Map.of("Differences", List.of())), new PrintWriter(out, true)))
                 .isZero();
     }
 }

@@ -2,6 +2,10 @@ package io.skep.cli.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.JsonView;
+import io.skep.http.JsonText;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -33,12 +37,12 @@ class UsageTablesTest {
     }
 
     @Test
-    void sortsByLoadAndNamesWhatIsNotMeasured() {
+    void sortsByLoadAndNamesWhatIsNotMeasured() throws IOException {
         Map<String, Object> usage = Map.of(
                 "Nodes", List.of(Map.of("Name", "ash", "Error", "is down"), node("elm", 0), node("oak\033", 3)),
                 "Services", List.of(service("db", 2, 0.1, 3 << 20), service("web", 1, 2.5, 1 << 20)));
 
-        assertThat(new UsageTables(usage, UsageTables.Order.CPU).lines(Integer.MAX_VALUE))
+        assertThat(new UsageTables(parsed(usage), UsageTables.Order.CPU).lines(Integer.MAX_VALUE))
                 .noneMatch(line -> line.contains("\033"))
                 .map(line -> line.replaceAll(" +", " ").replaceAll("oak\\S+", "oak"))
                 .containsExactly(
@@ -50,12 +54,14 @@ class UsageTablesTest {
                         "SERVICE TASKS CORES MEMORY",
                         "web 2 2.50 1 MiB 1 not measured",
                         "db 2 0.10 3 MiB");
-        assertThat(new UsageTables(usage, UsageTables.Order.MEMORY).lines(20).getLast())
+        assertThat(new UsageTables(parsed(usage), UsageTables.Order.MEMORY)
+                        .lines(20)
+                        .getLast())
                 .startsWith("web");
     }
 
     @Test
-    void fitsTheScreen() {
+    void fitsTheScreen() throws IOException {
         Map<String, Object> usage = Map.of(
                 "Nodes",
                         IntStream.range(0, 50)
@@ -66,8 +72,12 @@ class UsageTablesTest {
                                 .mapToObj(i -> service("s" + i, 2, i, 0))
                                 .toList());
 
-        assertThat(new UsageTables(usage, UsageTables.Order.CPU).lines(23))
+        assertThat(new UsageTables(parsed(usage), UsageTables.Order.CPU).lines(23))
                 .hasSize(23)
                 .contains("and 41 more", "and 191 more");
+    }
+
+    private static JsonView parsed(Map<String, Object> usage) throws IOException {
+        return JsonView.read(JsonText.compact(usage).getBytes(StandardCharsets.UTF_8));
     }
 }

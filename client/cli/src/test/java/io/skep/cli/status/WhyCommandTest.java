@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.cli.Main;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -31,8 +31,7 @@ class WhyCommandTest {
                    {"Names": ["ash"], "More": 0, "Reasons": ["is down"]}],
                  "Hints": [{"Text": "let oak take tasks", "Command": "docker node update oak"}, {"Text": "start ash"}]}]}""";
 
-        assertThat(JsonTree.read(answer.getBytes(StandardCharsets.UTF_8)))
-                .isInstanceOfSatisfying(Map.class, map -> WhyCommand.print(map, new PrintWriter(out, true)));
+        WhyCommand.print(JsonView.read(answer.getBytes(StandardCharsets.UTF_8)), new PrintWriter(out, true));
 
         assertThat(out.toString()).isEqualTo("""
                         web: 1 of 12 tasks run
@@ -51,13 +50,13 @@ class WhyCommandTest {
         String error = "failed: rpc error: code = Unknown desc = java.io.IOException: disk full";
 
         WhyCommand.print(
-                Map.of(
+                new JsonView(Map.of(
                         "Name",
                         "web",
                         "Summary",
                         error,
                         "Findings",
-                        List.of(Map.of("Subjects", List.of("web.1"), "Text", error))),
+                        List.of(Map.of("Subjects", List.of("web.1"), "Text", error)))),
                 new PrintWriter(out, true));
 
         assertThat(out.toString()).isEqualTo("web: failed: disk full\n\nweb.1: failed: disk full\n");

@@ -1,0 +1,43 @@
+package io.skep.cli.engine;
+
+import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
+import java.io.IOException;
+
+/** Parses the daemon's responses, and words its errors for the command line. */
+public final class DaemonResponses implements ApiClient.Decoder {
+    @Override
+    public ApiStatusException error(ApiRequest request, int status, byte[] body) {
+        return rejection(status, body);
+    }
+
+    @Override
+    public JsonView json(byte[] body) throws IOException {
+        try {
+            return JsonView.read(body);
+        } catch (IOException e) {
+            throw new IOException(invalidJson(200), e);
+        }
+    }
+
+    /** Returns the error that a response body describes. */
+    public static ApiStatusException rejection(int status, byte[] body) {
+        String message;
+        try {
+            message = JsonView.read(body).text("message");
+        } catch (IOException _) {
+            message = invalidJson(status);
+        }
+        if (status == 404 && message.equals("page not found")) {
+            message = "the daemon does not support this request: it is not Skep, or an older version";
+        }
+        return new ApiStatusException(
+                status, message.isEmpty() ? "the daemon responded with status " + status : message);
+    }
+
+    private static String invalidJson(int status) {
+        return "the daemon responded with status " + status + " and invalid JSON";
+    }
+}

@@ -5,12 +5,13 @@ import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.status.WhyCommand;
+import io.skep.common.GoDuration;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -104,7 +105,7 @@ final class BackupStatusCommand implements Callable<Integer> {
     }
 
     private static String every(Duration interval) {
-        return "every " + interval.toString().substring(2).toLowerCase(Locale.ROOT);
+        return "every " + GoDuration.format(TimeUnit.NANOSECONDS.convert(interval));
     }
 
     static void printSettings(CommandContext terminal, JsonView status) {

@@ -4,6 +4,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.api.ExpiryWarnings;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.cli.doctor.KernelFeatures.Feature;
+import io.skep.common.ByteSizes;
 import io.skep.config.Configuration;
 import io.skep.config.Configuration.TlsMode;
 import io.skep.config.ListenHost;
@@ -120,16 +121,17 @@ public final class Doctor {
         }
         List<String> savings = new ArrayList<>();
         if (configuration.engine().enabled()) {
-            savings.add("on a manager that runs no tasks, \"engine\": \"none\" saves the 36 MiB of containerd");
+            savings.add("on a manager that runs no tasks, \"engine\": \"none\" saves the " + ByteSizes.format(36 << 20)
+                    + " of containerd");
         }
-        savings.add("a worker needs 10 MiB less than a manager");
+        savings.add("a worker needs " + ByteSizes.format(10 << 20) + " less than a manager");
         if (isInstalled.test("dockerd")) {
-            savings.add("a Docker Engine on the same host uses 110 MiB:"
+            savings.add("a Docker Engine on the same host uses " + ByteSizes.format(110 << 20) + ":"
                     + " systemctl disable --now docker.socket docker.service");
         }
         return List.of(DoctorFinding.warn(
                 "low memory",
-                "skepd needs about 70 of this host's " + (memoryBytes >> 20) + " MiB",
+                "skepd needs about " + ByteSizes.format(70 << 20) + " of this host's " + ByteSizes.format(memoryBytes),
                 String.join("; ", savings)));
     }
 
@@ -213,7 +215,8 @@ public final class Doctor {
                     ? List.of()
                     : List.of(DoctorFinding.warn(
                             "containerd",
-                            "the system's containerd runs no containers and uses about 45 MB; Skep starts its own",
+                            "the system's containerd runs no containers and uses about " + ByteSizes.format(45 << 20)
+                                    + "; Skep starts its own",
                             "unless something else needs it, run systemctl disable --now containerd"));
         } catch (IOException | UncheckedIOException _) {
             // Only root can tell.
@@ -349,7 +352,7 @@ public final class Doctor {
     }
 
     DoctorFinding disk(long freeBytes) {
-        String message = "%,d MB free for %s".formatted(freeBytes / 1_000_000, configuration.dataRoot());
+        String message = ByteSizes.format(freeBytes) + " free for " + configuration.dataRoot();
         String fix = "remove unused data with docker system prune, or move data-root to a larger disk";
         if (freeBytes < DISK_REQUIRED_BYTES) {
             return DoctorFinding.fail("disk", "only " + message, fix);

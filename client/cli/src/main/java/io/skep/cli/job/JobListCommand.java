@@ -5,6 +5,7 @@ import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.control.model.DisplayFormat;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -108,9 +109,8 @@ final class JobListCommand implements Callable<Integer> {
         if (run.text("FinishedAt").isEmpty()) {
             return NONE;
         }
-        long seconds = Duration.between(Instant.parse(run.text("StartedAt")), Instant.parse(run.text("FinishedAt")))
-                .toSeconds();
-        return Duration.ofSeconds(seconds).toString().substring("PT".length()).toLowerCase(Locale.ROOT);
+        return DisplayFormat.duration(
+                Duration.between(Instant.parse(run.text("StartedAt")), Instant.parse(run.text("FinishedAt"))));
     }
 
     private static String orNone(String text) {

@@ -5,6 +5,7 @@ import io.skep.cli.command.DurationConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.DurationText;
+import io.skep.common.GoDuration;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
@@ -106,16 +107,6 @@ final class NodePolicyCommand implements Callable<Integer> {
 
     /** Formats nanoseconds as the options take them. */
     private static String duration(long nanos) {
-        Duration time = Duration.ofNanos(nanos);
-        return time.isZero()
-                ? "off"
-                : part(time.toDays(), "d")
-                        + part(time.toHoursPart(), "h")
-                        + part(time.toMinutesPart(), "m")
-                        + part(time.toSecondsPart(), "s");
-    }
-
-    private static String part(long count, String unit) {
-        return count == 0 ? "" : count + unit;
+        return nanos == 0 ? "off" : GoDuration.format(nanos);
     }
 }

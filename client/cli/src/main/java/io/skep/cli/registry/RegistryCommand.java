@@ -3,6 +3,7 @@ package io.skep.cli.registry;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,7 +31,6 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class RegistryCommand implements Runnable {
     private static final String PATH = "/skep/registry";
-    private static final int MEGABYTE = 1_000_000;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -152,7 +152,7 @@ public final class RegistryCommand implements Runnable {
                     .mapToInt(each -> JsonFields.text(each, "Name").length())
                     .max()
                     .orElse(0);
-            String row = "%-" + Math.max(width, 20) + "s  %-12s  %-9s  %-20s  %s";
+            String row = "%-" + Math.max(width, 20) + "s  %-12s  %-10s  %-20s  %s";
             terminal.out().println(row.formatted("IMAGE", "DIGEST", "SIZE", "PUSHED", "COPIES"));
             for (JsonView image : images) {
                 long bytes = image.number("Size");
@@ -161,7 +161,7 @@ public final class RegistryCommand implements Runnable {
                         .println(row.formatted(
                                 JsonFields.text(image, "Name"),
                                 digest.substring(0, Math.min(12, digest.length())),
-                                String.format(Locale.ROOT, "%.1f MB", (double) bytes / MEGABYTE),
+                                ByteSizes.format(bytes),
                                 JsonFields.text(image, "Pushed").replaceAll("\\..*Z$", "Z"),
                                 JsonFields.text(image, "Copies") + " of " + managers));
             }

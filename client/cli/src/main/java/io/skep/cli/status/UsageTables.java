@@ -3,8 +3,8 @@ package io.skep.cli.status;
 import static io.skep.cli.engine.JsonFields.text;
 
 import io.skep.cli.command.TextTable;
+import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
-import io.skep.control.model.DisplayFormat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -114,6 +114,6 @@ final class UsageTables {
     }
 
     private static String bytes(JsonView object, String key) {
-        return DisplayFormat.bytes(object.number(key));
+        return ByteSizes.format(object.number(key));
     }
 }

@@ -2,8 +2,8 @@ package io.skep.cli.transfer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.skep.common.ByteSizes;
 import io.skep.common.files.FileTree;
-import io.skep.control.model.DisplayFormat;
 import io.skep.engine.record.TreeBlock;
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeEntry;
@@ -109,8 +109,8 @@ public final class DirectoryUpload {
                 .setLast(true)
                 .build();
         node.write(TreeChange.newBuilder().setPassEnd(end).build(), true);
-        progress.accept("sent " + DisplayFormat.bytes(sentBytes) + "; verifying " + DisplayFormat.bytes(total.bytes)
-                + " in " + total.files + " files");
+        progress.accept("sent " + ByteSizes.format(sentBytes) + "; verifying " + ByteSizes.format(total.bytes) + " in "
+                + total.files + " files");
         if (!node.read(TreeVerdict.parser()).getIdentical()) {
             throw new IOException("verification failed: the node's copy differs from " + root
                     + "; check the node's disk, and repeat the command");
@@ -239,8 +239,8 @@ public final class DirectoryUpload {
     private void report() {
         if (System.nanoTime() - reportedNanos > PROGRESS_PERIOD.toNanos()) {
             reportedNanos = System.nanoTime();
-            progress.accept(DisplayFormat.bytes(doneBytes) + " of " + DisplayFormat.bytes(total.bytes) + ", "
-                    + doneFiles + " of " + total.files + " files");
+            progress.accept(ByteSizes.format(doneBytes) + " of " + ByteSizes.format(total.bytes) + ", " + doneFiles
+                    + " of " + total.files + " files");
         }
     }
 }

@@ -5,11 +5,11 @@ import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -21,7 +21,6 @@ import picocli.CommandLine.Option;
 @Command(name = "ls", description = "List the volumes of all nodes.", mixinStandardHelpOptions = true)
 final class VolumeListCommand implements Callable<Integer> {
     private static final String NONE = "-";
-    private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
 
     private final CommandContext terminal;
 
@@ -82,21 +81,10 @@ final class VolumeListCommand implements Callable<Integer> {
                 JsonFields.text(volume, "Kind"),
                 JsonFields.text(copy, "Node"),
                 JsonFields.text(copy, "Status"),
-                copy.has("Size") ? size(copy.decimal("Size")) : NONE,
+                copy.has("Size") ? ByteSizes.format(copy.number("Size")) : NONE,
                 used && !services.isEmpty() ? String.join(",", services) : NONE,
                 used && volume.has("LastBackup")
                         ? JsonFields.text(volume.at("LastBackup"), "Time").replaceAll("\\..*Z$", "Z")
                         : NONE);
-    }
-
-    /** Formats a size in decimal units, as the docker CLI does. */
-    private static String size(double bytes) {
-        int unit = 0;
-        double value = bytes;
-        while (value >= 1000 && unit < UNITS.size() - 1) {
-            value /= 1000;
-            unit++;
-        }
-        return String.format(Locale.ROOT, unit == 0 ? "%.0f%s" : "%.1f%s", value, UNITS.get(unit));
     }
 }

@@ -78,7 +78,7 @@ final class ClusterStatusCommand implements Callable<Integer> {
     }
 
     private static String state(HostFacts facts, @Nullable ClusterNode node, Observation observed) {
-        if (facts.daemon().interrupted()) {
+        if (facts.daemon().installation().interrupted()) {
             return "installation interrupted";
         }
         if (facts.swarm() == null) {

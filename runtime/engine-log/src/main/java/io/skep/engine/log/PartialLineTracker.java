@@ -21,7 +21,7 @@ final class PartialLineTracker {
     /** Returns the fragment metadata of a stream's next line, or null if the line is not fragmented. */
     @Nullable
     Fragment next(OutputStreamKind stream, int length) {
-        // Only the last fragment is shorter, whether a newline or EOF ends it.
+        // A fragment below the maximum length counts as the last one, whether a newline or EOF ends it.
         boolean last = length != LineSplitter.LINE_BYTES_MAX;
         Fragment before = begun.remove(stream);
         if (before == null && last) {

@@ -20,7 +20,7 @@ final class BlobFiles {
 
     private final IntrospectionGrpc.IntrospectionBlockingStub introspection;
 
-    /** Empty until containerd was asked, and for a content store without a local directory. */
+    /** Empty until containerd has been queried, and for a content store without a local directory. */
     private volatile Optional<Path> known = Optional.empty();
 
     BlobFiles(IntrospectionGrpc.IntrospectionBlockingStub introspection) {

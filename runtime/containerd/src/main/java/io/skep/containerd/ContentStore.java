@@ -65,7 +65,7 @@ public final class ContentStore {
             return false;
         }
         try {
-            // Only containerd can tell: it may run in another mount namespace.
+            // Confirm with containerd, which may run in another mount namespace.
             var _ = readPrefix(digest, 1);
             return false;
         } catch (IOException e) {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * after a test.
  */
 record HostSnapshot(Map<String, List<String>> byKind) {
-    /** @param group name of the control group of the engine's containers; other engines may come and go meanwhile */
+    /** @param group parent cgroup of this engine's containers; other engines may run concurrently */
     static HostSnapshot of(String group) throws IOException {
         Map<String, List<String>> traces = new TreeMap<>();
         traces.put(
@@ -25,7 +25,7 @@ record HostSnapshot(Map<String, List<String>> byKind) {
         traces.put(
                 "shims",
                 run("ps", "-eo", "args")
-                        // One that has ended waits for the host's first process to look after it.
+                        // Ignore zombies that the host's init has not reaped yet.
                         .filter(line -> line.contains("containerd") && !line.endsWith("<defunct>"))
                         .toList());
         traces.put(
@@ -46,7 +46,7 @@ record HostSnapshot(Map<String, List<String>> byKind) {
         return new HostSnapshot(traces);
     }
 
-    /** Returns what is there now and was not before; empty when nothing is left. */
+    /** Returns the entries added since an earlier snapshot; empty if nothing leaked. */
     Map<String, List<String>> addedSince(HostSnapshot before) {
         Map<String, List<String>> more = new TreeMap<>();
         byKind.forEach((kind, all) -> {
@@ -63,7 +63,7 @@ record HostSnapshot(Map<String, List<String>> byKind) {
 
     private static Stream<String> names(String directory) throws IOException {
         try (Stream<Path> files = Files.list(Path.of(directory))) {
-            // Shims of any containerd have their sockets there; the folder stays.
+            // The shims of every containerd share this socket directory, which is never removed.
             return files.map(Path::toString).filter(each -> !each.equals("/run/containerd")).toList().stream();
         }
     }

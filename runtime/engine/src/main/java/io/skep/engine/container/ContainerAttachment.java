@@ -37,7 +37,7 @@ public final class ContainerAttachment implements AutoCloseable {
         }
     }
 
-    /** Tells the client that no run will follow. */
+    /** Notifies the client that no run will follow. */
     void endOutput() {
         listener.end();
     }

@@ -22,7 +22,7 @@ public final class ContainerConfigMerger {
 
     private ContainerConfigMerger() {}
 
-    /** Returns the user's configuration with the gaps filled from the image's. */
+    /** Returns the user's configuration, with the image's values for unset fields. */
     static Config config(Config user, Config image) {
         Config.Builder config = user.toBuilder();
         if (user.getUser().isEmpty()) {
@@ -42,7 +42,7 @@ public final class ContainerConfigMerger {
                 config.addAllEntrypoint(image.getEntrypointList());
             }
         } else if (user.getEntrypointList().equals(List.of(""))) {
-            // An empty text in its place takes the image's entrypoint away.
+            // A single empty string clears the image's entrypoint.
             config.clearEntrypoint();
         }
         if (user.getShellCount() == 0) {
@@ -90,10 +90,10 @@ public final class ContainerConfigMerger {
     }
 
     /**
-     * Returns the user's host configuration with Docker's defaults filled in, so that users can read there what holds.
+     * Fills in the defaults of a host config, so that inspect shows the effective values.
      *
-     * @param defaults what holds where the user does not say, before Docker's defaults
-     * @param runtime name of the one that is used unless the user says otherwise
+     * @param defaults the daemon's defaults, which override Docker's
+     * @param runtime name of the default runtime
      */
     static HostConfig hostConfig(HostConfig user, HostConfig defaults, boolean unifiedCgroups, String runtime) {
         HostConfig.Builder host = user.toBuilder();
@@ -132,13 +132,13 @@ public final class ContainerConfigMerger {
         return OciSpecification.withDefaultPaths(host.build());
     }
 
-    /** Returns the log driver of containers whose users name none. */
+    /** Returns the default log driver. */
     public static String logDriver(HostConfig defaults) {
         String type = defaults.getLogConfig().getType();
         return type.isEmpty() ? LogDrivers.DEFAULT : type;
     }
 
-    /** Options hold for the driver they were written for; those of copies that are kept here, for all. */
+    /** Default log options apply only to the default driver, except for the cache options, which apply to all. */
     private static LogConfig logConfig(LogConfig user, HostConfig defaults) {
         String defaultDriver = logDriver(defaults);
         String type = user.getType().isEmpty() ? defaultDriver : user.getType();

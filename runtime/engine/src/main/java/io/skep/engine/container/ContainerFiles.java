@@ -111,7 +111,7 @@ public final class ContainerFiles {
         try (Entry place = root.entry(path, namesDirectory(path))) {
             Status status = Status.of(place.path(), LinkOption.NOFOLLOW_LINKS);
             if (status.isFile() && !withoutKernelFiles(root).test(status.fileSystem())) {
-                // Its content is made when it is read; its size says nothing of it.
+                // The kernel generates the content on read, so the size is meaningless.
                 throw new NoSuchFileException(path);
             }
             String clean = ConfinedRoot.clean(path);
@@ -149,7 +149,7 @@ public final class ContainerFiles {
                 };
     }
 
-    /** Hands over an archive of what is at a path; its topmost entry has the last part of the path for a name. */
+    /** Passes a tar archive of a path to the receiver. Its top entry is named after the last path component. */
     public void read(String path, ArchiveReceiver receiver) throws InterruptedException {
         boolean done = at(
                 path,
@@ -173,14 +173,14 @@ public final class ContainerFiles {
         container.emitEvent("archive-path", Map.of("path", path));
     }
 
-    /** What the kernel shows in /proc, /sys and /dev are no files of the container. */
+    /** Excludes the kernel file systems at /proc, /sys and /dev. */
     private static LongPredicate withoutKernelFiles(ConfinedRoot root) throws IOException {
         Set<Long> hollow = new HashSet<>();
         for (String directory : List.of("proc", "sys", "dev")) {
             try (Entry place = root.entry(directory, false)) {
                 hollow.add(Status.of(place.path(), LinkOption.NOFOLLOW_LINKS).fileSystem());
             } catch (NoSuchFileException | NotDirectoryException e) {
-                // Then there is nothing to leave out.
+                // Nothing to exclude.
             }
         }
         try (Entry place = root.entry("", true)) {
@@ -190,10 +190,10 @@ public final class ContainerFiles {
     }
 
     /**
-     * Unpacks an archive in a folder of the container.
+     * Extracts an archive into a container directory.
      *
-     * @param noOverwriteDirNonDir whether a folder may not take the place of another file, nor the other way round
-     * @param copyOwner whether all of it is to belong to the user of the container, if it has one
+     * @param noOverwriteDirNonDir whether to reject replacing a directory with a non-directory, or vice versa
+     * @param copyOwner whether to make the container's user, if set, the owner of all files
      */
     public void write(String path, InputStream archive, boolean noOverwriteDirNonDir, boolean copyOwner) {
         if (container.record().getHostConfig().getReadonlyRootfs() && !isUnderWritableMount(path)) {
@@ -228,7 +228,7 @@ public final class ContainerFiles {
                 .anyMatch(point -> point.getWritable() && wanted.startsWith(point.getDestination()));
     }
 
-    /** Writes an archive of the container's own file system, without volumes and what the kernel shows. */
+    /** Archives the container's root file system, without volumes and kernel file systems. */
     public void export(OutputStream out) throws IOException {
         container.withRootFileSystem(true, false, root -> {
             try (Entry place = root.entry("", true)) {
@@ -242,7 +242,7 @@ public final class ContainerFiles {
 
     // ---- changes
 
-    /** Returns what the container has changed of its image's files. */
+    /** Returns the container's file changes relative to its image. */
     public List<FileChange> changes() {
         if (container.record().getState().getStatus() == ContainerStatus.DEAD) {
             throw EngineException.conflict("container " + container.id() + " is dead");
@@ -282,7 +282,7 @@ public final class ContainerFiles {
                     .setKind(whiteout ? DELETED : wasThere ? CHANGED : ADDED)
                     .build());
             if (status.isDirectory()) {
-                // All that is in a new folder is new.
+                // Everything in a new directory counts as added.
                 collect(file, wasThere ? lower : List.of(), name, changes);
             }
         }

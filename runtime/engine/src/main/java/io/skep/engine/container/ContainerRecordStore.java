@@ -34,7 +34,7 @@ public final class ContainerRecordStore implements ContainerRecords {
         return directory.resolve(id);
     }
 
-    /** Reads all records; one that is damaged is left where it is and said in the log. */
+    /** Reads all records. A corrupt one is logged, skipped and left on disk. */
     List<ContainerRecord> load() throws IOException {
         List<ContainerRecord> records = new ArrayList<>();
         try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
@@ -78,7 +78,7 @@ public final class ContainerRecordStore implements ContainerRecords {
         }
     }
 
-    /** Deletes the record first, so that a container that is half deleted does not come back. */
+    /** Deletes the record first, so that a partly deleted container is not loaded again. */
     void delete(String id) throws IOException {
         AtomicFiles.delete(directory(id).resolve(RECORD));
         AtomicFiles.deleteTree(directory(id));

@@ -53,7 +53,7 @@ final class ContainerRun {
     private final List<AutoCloseable> readers = new ArrayList<>();
     private final CompletableFuture<Void> exitRecorded = new CompletableFuture<>();
 
-    /** Null while the process runs; completes when the cleanup after its exit has its turn. */
+    /** Null while the process runs; completes when the cleanup after its exit acquires a permit. */
     private volatile @Nullable CompletableFuture<Void> cleanupBegun;
 
     /** Completes with null if the container has no stdin. */
@@ -255,7 +255,7 @@ final class ContainerRun {
         return exit;
     }
 
-    /** Waits for the turn of the cleanup after the exit. */
+    /** Waits for a permit to clean up after the exit. */
     OperationLimit.Permit beginCleanup(OperationLimit limit) throws InterruptedException {
         CompletableFuture<Void> begun = new CompletableFuture<>();
         cleanupBegun = begun;

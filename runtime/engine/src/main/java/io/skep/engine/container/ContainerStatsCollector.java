@@ -65,7 +65,7 @@ final class ContainerStatsCollector {
     /**
      * Takes a sample.
      *
-     * @param before the last one, or null
+     * @param before the previous sample, or null
      */
     static ContainerStats sample(ContainerRecord container, @Nullable ContainerStats before, Instant now) {
         ContainerStats.Builder stats = ContainerStats.newBuilder()
@@ -84,16 +84,15 @@ final class ContainerStatsCollector {
             new ContainerStatsCollector(pid).fill(stats);
             return stats.setRead(now.toString()).build();
         } catch (IOException e) {
-            // It has just ended.
+            // The container has just exited.
             return stats.build();
         }
     }
 
     /**
-     * Returns whether the kernel killed a process in a control group because its memory was used up; false when the
-     * group is gone.
+     * Returns whether the OOM killer killed a process in a cgroup; false if the cgroup no longer exists.
      *
-     * @param group its path, as the runtime was told
+     * @param group the cgroup path in the OCI spec
      */
     static boolean wasOomKilled(String group) {
         String under = group.substring(1);
@@ -125,7 +124,7 @@ final class ContainerStatsCollector {
         return directories.getOrDefault(unified ? "" : controller, GROUPS).resolve(name);
     }
 
-    /** Returns a number, 0 for {@code max} and for what is not counted. */
+    /** Reads a counter; returns 0 if it is missing or {@code max}. */
     private long number(String controller, String name) throws IOException {
         Path file = file(controller, name);
         if (!Files.exists(file)) {
@@ -143,7 +142,7 @@ final class ContainerStatsCollector {
         return numbers(file(controller, name));
     }
 
-    /** Returns lines of a name and a number. */
+    /** Parses a file of {@code NAME NUMBER} lines. */
     private static Map<String, Long> numbers(Path file) throws IOException {
         Map<String, Long> all = new HashMap<>();
         if (Files.exists(file)) {
@@ -166,7 +165,7 @@ final class ContainerStatsCollector {
         return ticks * TICK_NANOS;
     }
 
-    // ---- version 1
+    // ---- cgroup v1
 
     private CpuStats.Builder cpu() throws IOException {
         Map<String, Long> modes = numbers("cpuacct", "cpuacct.stat");
@@ -236,7 +235,7 @@ final class ContainerStatsCollector {
                 .build();
     }
 
-    // ---- version 2
+    // ---- cgroup v2
 
     private CpuStats.Builder unifiedCpu() throws IOException {
         Map<String, Long> all = numbers("", "cpu.stat");

@@ -88,7 +88,7 @@ public final class ContainerUsage {
         for (List<String> process : file("cpuacct", "cgroup.procs").rows()) {
             String stat = KernelFile.read(root + "/proc/" + process.getFirst() + "/stat")
                     .text();
-            // It follows the command's name, which may contain anything.
+            // The state follows the command name, which may contain any character.
             int at = stat.lastIndexOf(')') + 2;
             if (at > 1 && at < stat.length()) {
                 states.append(stat.charAt(at));

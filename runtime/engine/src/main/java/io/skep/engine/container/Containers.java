@@ -74,9 +74,9 @@ public final class Containers {
     private final Map<String, String> idByName = new ConcurrentHashMap<>();
 
     /**
-     * Reads the records of all containers; nothing is started before {@link #recover}.
+     * Loads all container records; nothing is started before {@link #recover}.
      *
-     * @param usual what containers are like where their users do not say
+     * @param usual the daemon's defaults for containers
      */
     public Containers(ContainerContext parts, ImageSource images, LogDrivers logs, HostConfig usual)
             throws IOException {
@@ -91,7 +91,7 @@ public final class Containers {
         }
     }
 
-    /** Takes over the containers that run, and starts those again that should. */
+    /** Adopts running containers and applies restart policies to the others. */
     public void recover() throws InterruptedException {
         try {
             context.networking().recover(supposedToRun());
@@ -119,7 +119,7 @@ public final class Containers {
                 .collect(Collectors.toSet());
     }
 
-    /** Starts no container from now on, neither on request nor by a restart policy. */
+    /** Prevents all further container starts, including those by a restart policy. */
     public void beginShutdown() {
         context.shuttingDown().set(true);
     }
@@ -160,7 +160,7 @@ public final class Containers {
         }
     }
 
-    /** Returns the containers that users know of: not those in which steps of builds run. */
+    /** Returns the containers visible to users, which excludes build steps. */
     public Collection<Container> listed() {
         return all().stream().filter(each -> !each.isBuildStep()).toList();
     }
@@ -200,7 +200,7 @@ public final class Containers {
         return context.starts();
     }
 
-    /** Returns which images are needed. */
+    /** Returns the images that each container runs or mounts. */
     public List<ImageUsers.User> imageUsers() {
         return byId.values().stream()
                 .map(Container::record)
@@ -220,8 +220,8 @@ public final class Containers {
     /**
      * Finds a container.
      *
-     * @param reference an id, a name with or without a slash, or the beginning of an id
-     * @throws EngineException NOT_FOUND when there is none, INVALID when several ids begin so
+     * @param reference an id, an id prefix, or a name with an optional leading slash
+     * @throws EngineException NOT_FOUND if nothing matches, INVALID if the prefix is ambiguous
      */
     public Container require(String reference) {
         Container byFullId = byId.get(reference);
@@ -250,24 +250,24 @@ public final class Containers {
     }
 
     /**
-     * Makes a container.
+     * Creates a container.
      *
-     * @param name the one wanted, or empty for one that is made up
-     * @param platform such as linux/arm64, or empty for that of this host
+     * @param name empty to generate one
+     * @param platform such as linux/arm64, or empty for the host's
      */
     public Container create(String name, CreateContainer request, String platform) {
         Image image = images.require(request.getConfig().getImage(), platform);
         try {
             return create(name, request, image);
         } catch (EngineException e) {
-            // Clients pull an image when they hear that something is not found.
+            // Clients take NOT_FOUND to mean that they must pull the image.
             throw e.kind() == EngineException.Kind.NOT_FOUND
                     ? new EngineException(EngineException.Kind.INVALID, e.text(), e)
                     : e;
         }
     }
 
-    /** Makes a container of an image that need not be in the store. */
+    /** Creates a container from an image that need not be in the store. */
     public Container create(String name, CreateContainer request, Image image) {
         Config config = ContainerConfigMerger.config(request.getConfig(), image.config());
         HostConfig host = ContainerConfigMerger.hostConfig(
@@ -356,14 +356,14 @@ public final class Containers {
         context.mounts().requireSources(host);
     }
 
-    /** Returns, for users, which of these limits cannot be set on this machine: a container runs without them. */
+    /** Returns a warning for each limit that this host does not support; the container runs without it. */
     public List<String> unsupportedLimitWarnings(Resources request) {
         List<String> discarded = new ArrayList<>();
         var _ = context.host().controllers().supportedLimits(request, discarded::add);
         return discarded;
     }
 
-    /** Links lead to containers at the default bridge; those in networks of users are kept with the place there. */
+    /** Resolves legacy links on the default bridge. Links in user-defined networks are stored with the endpoint. */
     private HostConfig resolveLinks(HostConfig host, String name) {
         if (!host.getNetworkMode().equals(LocalNetwork.BRIDGE)) {
             return host;
@@ -381,7 +381,7 @@ public final class Containers {
         return linked.build();
     }
 
-    /** Returns the configuration with a name of the host, which belongs to the network that the container has. */
+    /** Sets the default hostname, which depends on the network mode. */
     private Config withHostname(Config config, String networkMode, String id) {
         if (!config.getHostname().isEmpty()) {
             return config;
@@ -400,7 +400,7 @@ public final class Containers {
                 .build();
     }
 
-    /** Deletes what a creation that failed has left. */
+    /** Cleans up after a failed create. */
     private void discard(String id, @Nullable ContainerLog log) {
         try {
             if (log != null) {
@@ -412,7 +412,7 @@ public final class Containers {
         }
     }
 
-    /** A container that is joined is known by its id: its name may go to another. */
+    /** Replaces names in {@code container:NAME} modes with ids, because a name may be reused. */
     private HostConfig resolveJoined(HostConfig host) {
         return host.toBuilder()
                 .setNetworkMode(resolveJoined(host.getNetworkMode()))
@@ -452,15 +452,13 @@ public final class Containers {
         return wanted;
     }
 
-    /** Returns where the log of a container is, or null when it is not in a file that users may read. */
+    /** Returns a container's log path, or null unless it uses the json-file driver. */
     public @Nullable Path logFile(Container container) {
         ContainerRecord record = container.record();
         return record.getHostConfig().getLogConfig().getType().equals(LogDrivers.DEFAULT) ? logs.file(record) : null;
     }
 
-    /**
-     * Returns the folder with the hosts, hostname and resolv.conf of a container, or null when it was never started.
-     */
+    /** Returns the directory with a container's hosts, hostname and resolv.conf, or null if it never started. */
     public @Nullable Path networkFiles(Container container) {
         String mode = container.record().getHostConfig().getNetworkMode();
         Path directory = context.records()
@@ -486,9 +484,9 @@ public final class Containers {
     }
 
     /**
-     * Takes away what {@code --link} gave a container, and nothing else.
+     * Removes a {@code --link} without removing either container.
      *
-     * @param link name of the container, a slash, and the name that the other one has there
+     * @param link {@code CONTAINER/ALIAS}
      */
     public void removeLink(String link) {
         int slash = link.lastIndexOf('/');
@@ -526,7 +524,7 @@ public final class Containers {
         }
     }
 
-    /** Removes those of the containers wanted that do not run. */
+    /** Removes the stopped containers that match. */
     public PruneReport prune(Predicate<ContainerRecord> wanted) throws InterruptedException {
         List<String> ids = new ArrayList<>();
         long bytes = 0;
@@ -554,7 +552,7 @@ public final class Containers {
         return new PruneReport(ids, bytes);
     }
 
-    /** Called by a container when it is gone, whoever removed it. */
+    /** Called by a container after any kind of removal. */
     private void unregister(Container container) {
         byId.remove(container.id(), container);
         idByName.remove(container.record().getName(), container.id());

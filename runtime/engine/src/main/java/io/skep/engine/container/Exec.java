@@ -63,7 +63,7 @@ public final class Exec {
     private volatile int pid;
     private volatile @Nullable Instant exitedAt;
 
-    /** Makes a process for a container that runs, and tells of it. */
+    /** Creates an exec process for a running container, and emits the event. */
     static Exec create(ContainerContext parts, Container container, ExecConfig config) {
         byte[] id = new byte[ID_BYTES];
         RANDOM.nextBytes(id);
@@ -93,23 +93,22 @@ public final class Exec {
         return container;
     }
 
-    /** Returns what completes with the exit code when the process is over and all it wrote was passed on. */
+    /** Completes with the exit code once the process has exited and its output is drained. */
     public CompletableFuture<Integer> exit() {
         return exit;
     }
 
-    /** Returns whether the process runs now. */
     public boolean isRunning() {
         return pid != 0 && !exit.isDone();
     }
 
-    /** Returns when the process was over, or null when it is not. */
+    /** Returns the exit time, or null if the process has not exited. */
     @Nullable
     Instant exitedAt() {
         return exitedAt;
     }
 
-    /** Passes on what the process writes; to miss nothing, call it before {@link #start}. */
+    /** Forwards output to a listener. Call it before {@link #start} to miss nothing. */
     public AutoCloseable listen(ProcessOutput.Listener listener) {
         return output.listen(listener);
     }
@@ -117,8 +116,8 @@ public final class Exec {
     /**
      * Starts the process.
      *
-     * @param height of the terminal, or 0 for the one that was named when the exec was made
-     * @throws EngineException CONFLICT when it was started already or its container does not run
+     * @param height terminal rows, or 0 for the value in the create request
+     * @throws EngineException CONFLICT if it was already started or its container is not running
      */
     public void start(int height, int width) {
         container.startExec(this::launchOnce);
@@ -181,7 +180,7 @@ public final class Exec {
                     ? known
                     : EngineException.internal("failed to start exec process: " + e.getMessage(), e);
             int code = StartFailures.isCommandNotFound(failure.text()) ? NOT_FOUND_CODE : START_FAILED_CODE;
-            // A process that has begun before its input could be opened must not go on alone.
+            // Do not leave the process running if it started but its stdin failed to open.
             if (pid != 0) {
                 tasks.kill(container.id(), id, SignalNames.KILL, false);
             }
@@ -214,7 +213,7 @@ public final class Exec {
         try {
             tasks.deleteExec(container.id(), id);
         } catch (EngineException e) {
-            // The shim lets it go with its container at the latest.
+            // The shim deletes it with the container at the latest.
             LOG.debug("exec {}: failed to delete process: {}", id, e.text());
         }
         lock.lock();
@@ -242,9 +241,9 @@ public final class Exec {
     }
 
     /**
-     * Feeds the process.
+     * Writes to the process's stdin.
      *
-     * @return false when it does not read any more
+     * @return false if the process no longer reads it
      */
     public boolean writeInput(byte[] bytes, int offset, int length) throws IOException, InterruptedException {
         Pipes.PipeWriter open = input;
@@ -263,7 +262,7 @@ public final class Exec {
     }
 
     public void resize(int height, int width) throws InterruptedException {
-        // Clients tell the size as soon as their stream has begun, which is before the process has.
+        // Clients resize as soon as their stream is open, which is before the process starts.
         if (!launched.await(LAUNCH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) || !isRunning()) {
             throw EngineException.conflict("exec " + id + " is not running");
         }
@@ -283,7 +282,7 @@ public final class Exec {
     }
 
     private String command() {
-        // In Docker's words, which end with a space when the program has no arguments.
+        // As in Docker, a command without arguments has a trailing space.
         return config.getCmd(0) + " " + String.join(" ", config.getCmdList().subList(1, config.getCmdCount()));
     }
 
@@ -310,7 +309,7 @@ public final class Exec {
         return inspect.build();
     }
 
-    /** Reads on what the processes write that a former engine started, so that a full pipe does not hold them up. */
+    /** Drains the output of an earlier engine's exec processes, so that they do not block on a full pipe. */
     static void adopt(ContainerContext parts, String containerId) throws IOException {
         ContainerdTasks tasks =
                 new ContainerdTasks(parts.containerd(), parts.runtimes().callTimeout());
@@ -326,12 +325,12 @@ public final class Exec {
                     pipes.add(parts.pipes().read(directory.resolve(stream), new Pipes.Sink() {
                         @Override
                         public void accept(byte[] bytes, int length) {
-                            // Whoever wanted it went with the former engine.
+                            // Discarded: the client disconnected when the earlier engine stopped.
                         }
 
                         @Override
                         public void end() {
-                            // The end of the process is awaited elsewhere.
+                            // The exit is awaited below.
                         }
                     }));
                 }

@@ -26,7 +26,7 @@ public final class Execs {
         this.context = parts;
     }
 
-    /** Makes a process for a container that runs. */
+    /** Creates an exec process for a running container. */
     public Exec create(Container container, ExecConfig config) {
         if (config.getCmdCount() == 0 || config.getCmd(0).isEmpty()) {
             throw EngineException.invalid("No exec command specified");
@@ -48,7 +48,7 @@ public final class Execs {
         });
     }
 
-    /** Returns a process, whose container must run unless the process is over. */
+    /** Returns an exec process, or fails with NOT_FOUND. */
     public Exec require(String id) {
         Exec exec = byId.get(id);
         if (exec == null) {
@@ -57,7 +57,7 @@ public final class Execs {
         return exec;
     }
 
-    /** Returns the ids of the processes of a container that are not over, as its inspection shows them. */
+    /** Returns the ids of a container's exec processes that have not exited, for inspect. */
     public List<String> activeIds(Container container) {
         return byId.values().stream()
                 .filter(each -> each.container() == container && each.exitedAt() == null && container.isRunning())

@@ -64,13 +64,13 @@ final class HealthMonitor {
         this.command = command;
     }
 
-    /** Returns one for a container that has a check, else null. */
+    /** Returns null if the container has no health check. */
     static @Nullable HealthMonitor of(ContainerContext parts, Container container) {
         List<String> command = command(container.record().getConfig());
         return command.isEmpty() ? null : new HealthMonitor(parts, container, command);
     }
 
-    /** Refuses a check that cannot be made. */
+    /** Validates the health check configuration. */
     static void check(Config config) {
         HealthConfig health = config.getHealthcheck();
         for (String test : health.getTestList().stream().limit(1).toList()) {
@@ -110,12 +110,12 @@ final class HealthMonitor {
         };
     }
 
-    /** Returns what is known of the health of a container that begins a run. */
+    /** Returns the health state at the start of a run. */
     static HealthRecord initialHealth(HealthRecord before) {
         return before.toBuilder().setStatus(STARTING).setFailingStreak(0).build();
     }
 
-    /** Plans the first probe. */
+    /** Schedules the next probe. */
     synchronized void start() {
         if (!stopped) {
             boolean starting = isStarting();
@@ -144,7 +144,7 @@ final class HealthMonitor {
         return nanos == 0 ? normal : Duration.ofNanos(nanos);
     }
 
-    /** Makes an end; a probe that is under way counts no more. */
+    /** Stops probing. The result of a probe in progress is discarded. */
     synchronized void stop() {
         stopped = true;
         if (next != null) {
@@ -226,7 +226,7 @@ final class HealthMonitor {
             exec.kill(SignalNames.KILL);
             probe.setExitCode(TIMED_OUT_CODE).setOutput("Health check exceeded timeout (" + text(timeout) + ")");
             try {
-                // So that no two run at a time.
+                // Wait for the exit so that probes never overlap.
                 exec.exit().get(KILL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException | ExecutionException late) {
                 LOG.debug("container {}: health check did not exit after SIGKILL", container.id());

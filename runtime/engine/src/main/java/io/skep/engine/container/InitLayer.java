@@ -41,7 +41,7 @@ final class InitLayer {
     }
 
     /**
-     * Makes the file system that a container may write.
+     * Creates a container's writable snapshot on top of the init layer.
      *
      * @param chainId of the image's layers
      */

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Finds the containers that have a process by asking the kernel, for when containerd cannot be asked. */
+/** Finds running containers through procfs, for when containerd is unavailable. */
 public final class LiveContainers {
     private static final Pattern CONTAINER_ID = Pattern.compile("[0-9a-f]{64}");
 

@@ -23,7 +23,7 @@ public final class OperationLimit {
     private final Duration countedMax;
     private final ScheduledExecutorService timer;
 
-    /** The permission for one operation, which is closed when that ends. */
+    /** A permit for one operation; close it when the operation finishes. */
     public interface Permit extends AutoCloseable {
         @Override
         void close();

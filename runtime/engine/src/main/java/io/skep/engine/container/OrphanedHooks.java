@@ -15,7 +15,7 @@ final class OrphanedHooks {
 
     private OrphanedHooks() {}
 
-    /** Kills what runs in the folder that containerd had for a container; processes in the container are none of it. */
+    /** Kills the processes whose working directory is in a container's bundle. Container processes do not match. */
     static void kill(String containerId) throws IOException {
         // Containerd puts a dot before the name of a bundle that it is deleting, and the kernel appends " (deleted)".
         Pattern bundle = Pattern.compile(
@@ -34,7 +34,7 @@ final class OrphanedHooks {
         try {
             return Files.readSymbolicLink(process.resolve("cwd")).toString();
         } catch (IOException e) {
-            // It has just ended.
+            // The process has just exited.
             return "";
         }
     }

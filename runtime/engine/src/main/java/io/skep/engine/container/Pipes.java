@@ -38,12 +38,12 @@ import org.slf4j.LoggerFactory;
 public final class Pipes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Pipes.class);
 
-    /** What a pipe holds, and the most that is read at once: each time costs a few threads their sleep. */
+    /** The pipe capacity and maximum read size. Large, because each read wakes several threads. */
     private static final int PIPE_BYTES = 256 << 10;
 
     private static final int CHUNK_BYTES = 8 << 10;
 
-    /** What is read at once while several pipes are busy. */
+    /** The read size while another pipe uses the reusable buffer. */
     private static final int SHARED_PIPE_BYTES = 64 << 10;
 
     private static final int EVENTS_MAX = 64;
@@ -53,13 +53,13 @@ public final class Pipes implements AutoCloseable {
     /** Consumes the data read from a pipe. */
     interface Sink {
         /**
-         * Takes the next bytes, and holds the pipe up until it returns.
+         * Consumes a chunk. The pipe is not read again until this returns.
          *
-         * @param bytes valid until the method returns
+         * @param bytes valid only during the call
          */
         void accept(byte[] bytes, int length) throws IOException, InterruptedException;
 
-        /** The other side has closed the pipe, or it could not be read on. */
+        /** Called on EOF or a read error. */
         void end();
     }
 
@@ -86,9 +86,9 @@ public final class Pipes implements AutoCloseable {
     private final AtomicBoolean spareAllocated = new AtomicBoolean();
 
     /**
-     * Starts the thread.
+     * Starts the polling thread.
      *
-     * @param executor where sinks are called; they may block
+     * @param executor runs the sinks, which may block
      */
     public Pipes(Executor executor) throws IOException {
         this.executor = executor;
@@ -99,9 +99,9 @@ public final class Pipes implements AutoCloseable {
     }
 
     /**
-     * Reads a named pipe until its end. One that nobody has opened for writing yet has not ended.
+     * Reads a FIFO until EOF. A FIFO that has never had a writer is not at EOF.
      *
-     * @return closes the pipe when closed itself; the sink is told its end then, too
+     * @return a handle; closing it closes the pipe and calls {@link Sink#end}
      */
     PipeReader read(Path pipe, Sink sink) throws IOException {
         int fd = LinuxFiles.open(pipe, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK);
@@ -113,10 +113,10 @@ public final class Pipes implements AutoCloseable {
     }
 
     /**
-     * Opens a named pipe for writing; fails when nobody reads it.
+     * Opens a FIFO for writing; fails if it has no reader.
      *
-     * @param timeout how long to wait for someone who reads: a shim opens its end in a thread of its own, some
-     *     microseconds after it has answered, and tells nobody
+     * @param timeout how long to poll for a reader: the shim opens its end asynchronously, microseconds after its
+     *     response and without notification
      */
     PipeWriter write(Path pipe, Duration timeout) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -164,7 +164,7 @@ public final class Pipes implements AutoCloseable {
         }
     }
 
-    /** Stops the thread and closes every pipe, without a word to their sinks. */
+    /** Stops the thread and closes all pipes without notifying their sinks. */
     @Override
     public void close() {
         try (Arena arena = Arena.ofConfined()) {
@@ -196,7 +196,7 @@ public final class Pipes implements AutoCloseable {
             LinuxPipes.epollModify(epoll, fd, events | LinuxPipes.EPOLLONESHOT, key);
         }
 
-        /** Closes the descriptor, once; nobody may use it at the same time. */
+        /** Closes the descriptor, which must not be in use. Idempotent. */
         final boolean release() {
             if (handles.remove(key) == null) {
                 return false;
@@ -234,7 +234,7 @@ public final class Pipes implements AutoCloseable {
             lock.lock();
             ReadBuffer large = null;
             try (Arena arena = Arena.ofConfined()) {
-                // Most containers write little at a time, and a few much: what was read last says which.
+                // Most containers write little at a time, so use the large buffer only after a large read.
                 large = busy ? takeLargeBuffer(arena) : null;
                 ReadBuffer buffer = large == null ? new ReadBuffer(arena, CHUNK_BYTES) : large;
                 busy = false;
@@ -263,7 +263,7 @@ public final class Pipes implements AutoCloseable {
                 Thread.currentThread().interrupt();
                 finish();
             } finally {
-                // One from the arena has just been freed.
+                // A buffer from the arena has just been freed and cannot be reused.
                 if (large != null && large.memory.scope().isAlive()) {
                     spare.set(large);
                 }
@@ -278,7 +278,7 @@ public final class Pipes implements AutoCloseable {
             }
         }
 
-        /** Stops reading; waits for a sink that is just being called. */
+        /** Stops reading, after waiting for a sink call in progress. */
         @Override
         public void close() {
             lock.lock();
@@ -315,9 +315,9 @@ public final class Pipes implements AutoCloseable {
         }
 
         /**
-         * Writes all of the bytes; waits while the pipe is full.
+         * Writes all bytes, blocking while the pipe is full.
          *
-         * @return false when the other side does not read any more, or this side was closed
+         * @return false if either end was closed
          */
         boolean write(byte[] bytes, int offset, int length) throws IOException, InterruptedException {
             lock.lock();
@@ -345,7 +345,7 @@ public final class Pipes implements AutoCloseable {
             }
         }
 
-        /** Closes this end: whoever reads the pipe sees its end when no other has it open. */
+        /** Closes this end. The reader gets EOF once no writer is left. */
         @Override
         public void close() {
             lock.lock();

@@ -25,10 +25,10 @@ final class ProcessDescriptor implements AutoCloseable {
     }
 
     /**
-     * Takes hold of a process that has not been started yet, so that its number is still its own.
+     * Opens a pidfd for a process that is created but not started, so that its pid cannot have been reused.
      *
-     * @param containerId must be in the names of its cgroups: a containerd elsewhere may count processes differently
-     * @return null when the kernel has no such descriptors (before Linux 5.3) or the process is another one
+     * @param containerId must occur in its cgroup paths, because containerd may be in another PID namespace
+     * @return null if the kernel lacks pidfds (before Linux 5.3) or the pid belongs to another process
      */
     static @Nullable ProcessDescriptor of(int pid, String containerId) {
         try {
@@ -49,14 +49,14 @@ final class ProcessDescriptor implements AutoCloseable {
             byte[] groups = Files.readAllBytes(Path.of("/proc", Integer.toString(pid), "cgroup"));
             return new String(groups, StandardCharsets.ISO_8859_1).contains(containerId);
         } catch (IOException e) {
-            return false; // It is over.
+            return false; // The process has exited.
         }
     }
 
     /**
      * Sends a signal.
      *
-     * @return false when the process is over
+     * @return false if the process has exited
      */
     boolean signal(int signal) throws IOException {
         try {

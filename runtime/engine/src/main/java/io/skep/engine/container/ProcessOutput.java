@@ -30,10 +30,10 @@ public final class ProcessOutput {
 
     /** Receives output as it arrives. */
     public interface Listener {
-        /** Takes bytes that are valid until it returns; an exception ends the listening. */
+        /** Receives bytes that are valid only during the call. An exception detaches the listener. */
         void bytes(OutputStreamKind stream, byte[] bytes, int length) throws IOException, InterruptedException;
 
-        /** Nothing more comes. */
+        /** Called at the end of the output. */
         void end();
     }
 
@@ -46,26 +46,26 @@ public final class ProcessOutput {
     private volatile Instant lastFailure = Instant.EPOCH;
 
     /**
-     * Makes the output of one run.
+     * Creates the output of one run.
      *
-     * @param name of the container, for the log of the engine
-     * @param log where lines go, or null for nowhere
-     * @param streams how many streams there are; the output is drained when all have ended
+     * @param name the container name, for the engine's log messages
+     * @param log null to log nothing
+     * @param streams number of streams; the output is drained when all have reached EOF
      */
     ProcessOutput(String name, @Nullable ContainerLog log, int streams, InstantSource clock) {
         this.name = name;
-        // What keeps nothing need not have lines made of what comes.
+        // Skip line splitting for a log that discards everything.
         this.log = log instanceof NoLog ? null : log;
         this.clock = clock;
         this.open = new AtomicInteger(streams);
     }
 
-    /** Returns what is completed when every stream has ended and all of it was passed on. */
+    /** Completes when all streams have reached EOF and their output is delivered. */
     CompletableFuture<Void> drained() {
         return drained;
     }
 
-    /** Passes on what comes from now on, until the returned object is closed or the output ends. */
+    /** Forwards new output to a listener until the returned handle is closed or the output ends. */
     AutoCloseable listen(Listener listener) {
         listeners.add(listener);
         if (drained.isDone() && listeners.remove(listener)) {
@@ -117,7 +117,7 @@ public final class ProcessOutput {
             log.write(lines);
         } catch (IOException e) {
             Instant now = clock.instant();
-            // A disk that is nearly full takes a line now and then.
+            // Throttled by time, because writes to a nearly full disk succeed intermittently.
             if (now.isAfter(lastFailure.plus(FAILURE_PAUSE))) {
                 LOG.warn("container {}: failed to write log, output is dropped: {}", name, e.getMessage());
             }

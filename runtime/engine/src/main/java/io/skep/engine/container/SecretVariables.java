@@ -34,11 +34,11 @@ public final class SecretVariables {
     private final List<String> variables;
     private final Path memory;
 
-    /** @param memory a folder in memory, which must stay until the container is gone */
+    /** @param memory a tmpfs directory that must exist until the container is removed */
     public SecretVariables(List<String> variables, Path memory) {
         for (String each : variables) {
             if (each.indexOf('\0') >= 0) {
-                // A runtime would refuse it too, and quote the value.
+                // The runtime would reject it too, but with the secret in its error.
                 throw EngineException.invalid("secret for environment variable " + each.substring(0, each.indexOf('='))
                         + " contains a NUL byte: mount it as a file");
             }
@@ -47,7 +47,7 @@ public final class SecretVariables {
         this.memory = memory;
     }
 
-    /** Writes the whole specification; returns the options for the task that is to use it. */
+    /** Writes the full OCI spec, and returns the shim options that make a task use it. */
     Any prepare(Config config, HostConfig host, RuntimeEnvironment around, Runtimes runtimes) throws IOException {
         Any whole = OciSpecification.of(config.toBuilder().addAllEnv(variables).build(), host, around);
         Files.write(memory.resolve("config.json"), whole.getValue().toByteArray());

@@ -19,7 +19,7 @@ public final class VolumeUsers {
         this.volumes = volumes;
     }
 
-    /** Returns the containers that have a volume mounted or are about to, by mounts that match. */
+    /** Returns the running or starting containers that have a matching mount of a volume. */
     public List<ContainerRecord> running(String name, Predicate<MountPoint> wanted) {
         return users(name, wanted).stream()
                 .map(Container::record)

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class HardLinks implements Closeable {
     private static final int BUCKETS = 1 << 20;
 
-    /** A link of a chain: the offset of the next one, the device, the inode and the length of the path. */
+    /** The header of a chain entry: next offset, device, inode and path length. */
     private static final int HEADER_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
     private final Path scratch;

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Converts and orders the relative paths of a copied tree. */
 final class TreePaths {
-    /** Leaves room within PATH_MAX for the data directory, so that the copy can also be deleted by path. */
+    /** Leaves space within PATH_MAX for the data directory, so that the copy can also be deleted by path. */
     static final int BYTES_MAX = 3500;
 
     private TreePaths() {}

@@ -36,7 +36,7 @@ public final class TreeSender implements Closeable {
     private final RecordOutput out;
     private final boolean tracksMappedWrites;
 
-    /** What the target has. */
+    /** The manifest of the target's copy. */
     private TreeManifest sent;
 
     private ByteString digest = ByteString.EMPTY;

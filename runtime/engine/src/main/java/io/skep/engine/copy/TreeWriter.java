@@ -29,7 +29,7 @@ final class TreeWriter implements Closeable {
     private static final int PAGE_BYTES = 4096;
     private static final long WRITE_BACK_BYTES = 8 << 20;
 
-    /** Up to this many changed files are synced one by one, so as not to wait for other programs' writes. */
+    /** Up to this many changed files are synced one by one, to avoid waiting for other processes' writes. */
     private static final int SYNCED_FILES_MAX = 64;
 
     private final Path directory;
@@ -212,7 +212,7 @@ final class TreeWriter implements Closeable {
         }
         writtenBytes += data.size();
         if (writtenBytes % WRITE_BACK_BYTES == 0) {
-            // The disk works during the transfer, instead of in the sync after it.
+            // Start writeback during the transfer, to shorten the final sync.
             into.writeBack(false);
         }
     }

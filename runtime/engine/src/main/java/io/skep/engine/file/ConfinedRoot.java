@@ -33,7 +33,7 @@ public final class ConfinedRoot implements Closeable {
         return new ConfinedRoot(LinuxFiles.open(directory, LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY));
     }
 
-    /** Returns the folder that another was opened as. */
+    /** Returns the procfs path of a file descriptor. */
     public static Path path(int fd) {
         return Path.of("/proc/self/fd", Integer.toString(fd));
     }
@@ -51,7 +51,7 @@ public final class ConfinedRoot implements Closeable {
                     : ConfinedRoot.path(directoryFd).resolve(FileNames.path(name));
         }
 
-        /** Returns what is there, or null. */
+        /** Returns the entry's status, or null if it does not exist. */
         @Nullable
         FileStatus find() throws IOException {
             return FileStatus.find(directoryFd, name);
@@ -64,9 +64,9 @@ public final class ConfinedRoot implements Closeable {
     }
 
     /**
-     * Finds the place of a path; the folders on the way must be there.
+     * Resolves a path whose parent directories exist.
      *
-     * @param follow whether a link at the end is followed, too: there must be a folder then
+     * @param follow whether to follow a final symlink; if so, the path must resolve to a directory
      */
     public Entry entry(String path, boolean follow) throws IOException {
         String clean = clean(path);
@@ -79,7 +79,7 @@ public final class ConfinedRoot implements Closeable {
         return new Entry(open(parent.isEmpty() ? "." : parent, LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY), name);
     }
 
-    /** Returns the path under this root that a path with links leads to. */
+    /** Resolves all symlinks in a path, relative to this root. */
     public String realPath(String path) throws IOException {
         int end = open(clean(path), LinuxFiles.O_PATH);
         try {
@@ -91,7 +91,7 @@ public final class ConfinedRoot implements Closeable {
         }
     }
 
-    /** Opens what a path names, following links under the root. */
+    /** Opens a path, resolving symlinks within the root. */
     public int open(String path, int flags) throws IOException {
         try {
             return LinuxFiles.openUnder(fd, path.isEmpty() ? "." : path, flags);
@@ -102,14 +102,17 @@ public final class ConfinedRoot implements Closeable {
 
     static IOException translate(LinuxException e, String path) {
         return switch (e.errno()) {
-            // Links of the kernel's that lead anywhere, and links that lead to each other, lead to nothing here.
+            // Magic links, which can escape the root, and symlink loops count as missing files.
             case LinuxException.ENOENT, LinuxException.EXDEV, LinuxException.ELOOP -> new NoSuchFileException(path);
             case LinuxException.ENOTDIR -> new NotDirectoryException(path);
             default -> e;
         };
     }
 
-    /** Returns the path without empty parts, {@code .} and what {@code ..} takes back; a path of the root is empty. */
+    /**
+     * Normalizes a path lexically, resolving empty components, {@code .} and {@code ..}. The root becomes an empty
+     * string.
+     */
     public static String clean(@Nullable String path) {
         if (path == null) {
             return "";
@@ -131,7 +134,7 @@ public final class ConfinedRoot implements Closeable {
         return String.join("/", clean);
     }
 
-    /** Whether no part is empty or begins with a dot, as with most paths. */
+    /** Fast path: whether no component is empty or starts with a dot. */
     private static boolean isClean(String path) {
         char before = '/';
         for (int i = 0; i < path.length(); i++) {

@@ -24,11 +24,11 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
     }
 
     /**
-     * Finds a user.
+     * Resolves a user.
      *
-     * @param spec {@code user}, {@code user:group}, with names or numbers; empty for root
-     * @param groupAdd names or numbers of further groups
-     * @throws EngineException INVALID when a name is not known in the image
+     * @param spec {@code user} or {@code user:group}, as names or ids; empty for root
+     * @param groupAdd names or ids of supplementary groups
+     * @throws EngineException INVALID if a name does not exist in the image
      */
     public static ContainerUser find(String spec, List<String> groupAdd, LayeredFileReader files) {
         List<String[]> users;
@@ -70,7 +70,7 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
         for (String added : groupAdd) {
             additional.add(group(groups, added));
         }
-        // Otherwise a process could leave its own group, and pass where that one is refused.
+        // Otherwise a process could drop its primary group and bypass permissions that deny that group.
         additional.add(gid);
         String home = user != null && user.length > 5 && !user[5].isEmpty() ? user[5] : "/";
         return new ContainerUser(uid, gid, List.copyOf(new TreeSet<>(additional)), home);

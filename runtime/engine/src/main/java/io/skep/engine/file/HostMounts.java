@@ -14,7 +14,7 @@ import java.util.Map;
 public final class HostMounts {
     private static final String LOWER = "lowerdir=";
 
-    /** Options that set a flag; what is missing here is for the file system. */
+    /** Options that map to mount flags; other options are passed to the file system. */
     private static final Map<String, Long> FLAGS = Map.ofEntries(
             Map.entry("ro", LinuxFiles.MS_RDONLY),
             Map.entry("nosuid", 2L),
@@ -32,7 +32,7 @@ public final class HostMounts {
             Map.entry("strictatime", 1L << 24),
             Map.entry("lazytime", 1L << 25));
 
-    /** Options that take a flag away, which is not set to begin with. */
+    /** Options that clear a flag. They are ignored, because no flag is set by default. */
     private static final List<String> NO_FLAGS =
             List.of("rw", "suid", "dev", "exec", "async", "atime", "diratime", "nomand", "norelatime", "defaults");
 
@@ -41,7 +41,7 @@ public final class HostMounts {
     /**
      * Mounts a file system.
      *
-     * @param options as mount(8) knows them
+     * @param options in mount(8) syntax
      */
     public static void mount(String source, Path target, String type, List<String> options) throws IOException {
         long flags = 0;
@@ -56,14 +56,14 @@ public final class HostMounts {
         }
         LinuxFiles.mount(source, target, type, flags, String.join(",", data));
         if ((flags & LinuxFiles.MS_BIND) != 0 && (flags & ~(LinuxFiles.MS_BIND | LinuxFiles.MS_REC)) != 0) {
-            // The kernel takes the flags of a bind only in a second step.
+            // The kernel applies flags to a bind mount only on a remount.
             LinuxFiles.mount(source, target, "", flags | LinuxFiles.MS_REMOUNT, "");
         }
     }
 
     /**
-     * Mounts the file system of a container, whose layers may be more than one page of options can name: a link next to
-     * the target stands for the folder they are all in.
+     * Mounts a container's root file system. Mount options are limited to one page, so long lowerdir lists are
+     * shortened with a symlink, next to the target, to the layers' common parent.
      */
     static void mount(List<Mount> mounts, Path target, boolean readOnly) throws IOException {
         for (Mount mount : mounts) {
@@ -71,7 +71,7 @@ public final class HostMounts {
             if (readOnly) {
                 options.removeIf(each -> each.startsWith("workdir="));
                 for (int i = 0; i < options.size(); i++) {
-                    // Without an upper folder an overlay can only be read: its content is the topmost layer then.
+                    // An overlay without an upperdir is read-only, so turn it into the topmost lowerdir.
                     if (options.get(i).startsWith("upperdir=")) {
                         String upper = options.remove(i).substring("upperdir=".length());
                         options.replaceAll(each ->

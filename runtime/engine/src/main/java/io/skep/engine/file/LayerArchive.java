@@ -21,12 +21,12 @@ public final class LayerArchive {
 
     private LayerArchive() {}
 
-    /** Returns the digest that the layer has without compression. */
+    /** Returns the digest of the uncompressed layer. */
     public static String diffId(Path upper) throws IOException {
         return archive(upper, OutputStream.nullOutputStream());
     }
 
-    /** Packs a folder into a stream, which stays open; returns the {@link #diffId}. */
+    /** Writes a compressed layer without closing the stream, and returns its {@link #diffId}. */
     public static String write(Path upper, OutputStream out) throws IOException {
         try (AdaptiveGzip gzip = new AdaptiveGzip(out)) {
             String diffId = archive(upper, gzip);

@@ -22,10 +22,10 @@ import java.util.Optional;
 public final class LayeredFileReader {
     private static final int FILE_BYTES_MAX = 1 << 20;
 
-    /** What the layers have at the paths that were looked up, the topmost first. */
+    /** Caches, for each path, the matching files in the layers, topmost first. */
     private final Map<String, List<Path>> stacks = new HashMap<>();
 
-    /** Takes a snapshot that was prepared for writing, as it is at this moment. */
+    /** Creates a reader for the current contents of a writable snapshot. */
     public LayeredFileReader(List<Mount> mounts) {
         List<Path> layers = new ArrayList<>();
         for (Mount mount : mounts) {
@@ -48,7 +48,7 @@ public final class LayeredFileReader {
         return Optional.of(new String(Files.readAllBytes(file.get()), StandardCharsets.UTF_8));
     }
 
-    /** Returns what would have to be made for a path to be there, each before the folder it is in. */
+    /** Returns those of a path and its ancestors that do not exist, deepest first. */
     public List<String> missing(String path) throws IOException {
         List<String> missing = new ArrayList<>();
         String real = SymlinkResolver.resolve(this::target, path);
@@ -64,7 +64,7 @@ public final class LayeredFileReader {
         return file.isPresent() ? SymlinkResolver.target(file.get()) : Optional.empty();
     }
 
-    /** Returns the topmost file of a path, unless that is the mark of a deleted one. */
+    /** Returns the topmost file at a path, unless it is a whiteout. */
     private Optional<Path> find(String path) throws IOException {
         List<Path> stack = stack(path);
         return stack.isEmpty()

@@ -28,7 +28,7 @@ public final class MountedRoot implements Closeable {
     /**
      * Mounts a file system.
      *
-     * @param directory where such mounts are made
+     * @param directory parent of the temporary mount point
      */
     public static MountedRoot of(Path directory, List<Mount> rootfs, boolean readOnly) throws IOException {
         Path target = directory.resolve(UUID.randomUUID().toString());
@@ -44,7 +44,7 @@ public final class MountedRoot implements Closeable {
         }
     }
 
-    /** Takes away what was left mounted. */
+    /** Removes the mounts left by an earlier engine. */
     public static void unmountStale(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return;
@@ -57,7 +57,7 @@ public final class MountedRoot implements Closeable {
         }
     }
 
-    /** Returns where it is mounted. */
+    /** Returns the mount point. */
     public Path path() {
         return target;
     }
@@ -66,7 +66,7 @@ public final class MountedRoot implements Closeable {
         return root;
     }
 
-    /** Mounts a folder or a file of the host, as it is in the container, whose place for it is made if need be. */
+    /** Bind-mounts a host path at its container destination, creating the mount point if needed. */
     public void bind(Path source, String destination, boolean readOnly) throws IOException {
         try {
             LinuxFiles.close(root.open(ConfinedRoot.clean(destination), LinuxFiles.O_PATH));
@@ -75,7 +75,7 @@ public final class MountedRoot implements Closeable {
         }
         mount(source.toString(), destination, LinuxFiles.MS_BIND | LinuxFiles.MS_REC);
         if (readOnly) {
-            // What was opened before the mount lies below it: the place is looked up again.
+            // Resolve the path again, because a descriptor opened earlier refers to the file under the mount.
             mount("none", destination, LinuxFiles.MS_BIND | LinuxFiles.MS_REMOUNT | LinuxFiles.MS_RDONLY);
         }
     }

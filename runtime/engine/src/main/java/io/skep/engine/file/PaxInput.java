@@ -23,17 +23,17 @@ final class PaxInput extends FilterInputStream {
     private static final int SPARSE_GOES_ON_AT = 482;
     private static final int SPARSE_GOES_ON_AGAIN_AT = 504;
 
-    /** As much as other readers take. */
+    /** The same limit as in other tar readers. */
     private static final int HEADER_BYTES_MAX = 1 << 20;
 
-    /** More than any file system holds in one; sums with it stay numbers. */
+    /** Larger than any real file, but small enough that offsets cannot overflow. */
     private static final long FILE_BYTES_MAX = Long.MAX_VALUE / 2;
 
     private byte[] ready = new byte[0];
     private int readyAt;
-    /** How many bytes of a file are passed on as they are. */
+    /** Remaining bytes of file content to pass through unchanged. */
     private long passing;
-    /** The size of the next file when an extended header names it, or -1. */
+    /** The next file's size from an extended header, or -1. */
     private long namedSize = -1;
 
     PaxInput(InputStream in) {
@@ -91,7 +91,7 @@ final class PaxInput extends FilterInputStream {
         ready = header;
         int sum = sum(header);
         if (sum == 0) {
-            // The end; what follows it is nobody's.
+            // End of the archive; trailing data is not parsed.
             passing = Long.MAX_VALUE;
             return;
         }
@@ -129,7 +129,7 @@ final class PaxInput extends FilterInputStream {
         namedSize = -1;
     }
 
-    /** The old format of GNU tar lists the holes of a file in more blocks than one. */
+    /** In the old GNU format, a sparse map may span several header blocks. */
     private void readSparseHeaders() throws IOException {
         ByteArrayOutputStream headers = new ByteArrayOutputStream();
         headers.writeBytes(ready);
@@ -150,7 +150,7 @@ final class PaxInput extends FilterInputStream {
         return (size + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
     }
 
-    /** Returns a number in octal digits or, when it begins with a bit that no digit has, as it is. */
+    /** Parses the size field: octal, or base-256 if its high bit is set. */
     private static long size(byte[] header) {
         if (header[SIZE_AT] < 0) {
             long size = 0;
@@ -180,7 +180,7 @@ final class PaxInput extends FilterInputStream {
         return sum;
     }
 
-    /** Returns the sum of a header whose own place for it holds spaces. */
+    /** Computes a header's checksum, counting the checksum field as spaces. */
     private static int checksum(byte[] header) {
         int sum = sum(header);
         for (int at = CHECKSUM_AT; at < CHECKSUM_AT + CHECKSUM_BYTES; at++) {
@@ -204,7 +204,7 @@ final class PaxInput extends FilterInputStream {
         System.arraycopy(bytes, 0, header, at, bytes.length);
     }
 
-    /** Each record is its length in digits, a space, a key, an equals sign, a value and a line end. */
+    /** Each record is {@code LENGTH KEY=VALUE} and a newline. */
     private byte[] asText(byte[] records) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream(records.length);
         int at = 0;
@@ -238,12 +238,12 @@ final class PaxInput extends FilterInputStream {
                 return size;
             }
         } catch (NumberFormatException e) {
-            // It is refused like a number that no size can be.
+            // Rejected below, like an out-of-range size.
         }
         throw new IOException("invalid tar archive: invalid size in extended header: " + text);
     }
 
-    /** Returns a record with its length before it, which counts its own digits. */
+    /** Prefixes a record with its length, which includes the prefix itself. */
     static byte[] record(byte[] keyAndValue) {
         int length = keyAndValue.length + 2;
         while (Integer.toString(length).length() + 1 + keyAndValue.length != length) {

@@ -24,7 +24,7 @@ public final class SymlinkResolver {
         Optional<String> target(String path) throws IOException;
     }
 
-    /** Returns the place that a path means in a tree which nobody changes, whether something is there or not. */
+    /** Resolves a path that need not exist. The tree must not change concurrently. */
     public static Path resolve(Path root, String path) throws IOException {
         return root.resolve(FileNames.path(resolve(each -> target(root.resolve(FileNames.path(each))), path)));
     }
@@ -35,7 +35,7 @@ public final class SymlinkResolver {
                 : Optional.empty();
     }
 
-    /** Returns the path without links, and without a slash in front. */
+    /** Returns the resolved path, without a leading slash. */
     static String resolve(Reader links, String path) throws IOException {
         Deque<String> left = new ArrayDeque<>(List.of(ConfinedRoot.clean(path).split("/", -1)));
         String real = "";

@@ -51,13 +51,13 @@ final class TarOutput {
     private int checksum;
     private int paddingBytes;
 
-    /** @param exactTimes whether parts of seconds are kept, which takes two more blocks for each entry */
+    /** @param exactTimes whether to preserve sub-second times, which costs two more blocks per entry */
     TarOutput(OutputStream out, boolean exactTimes) {
         this.out = out;
         this.exactTimes = exactTimes;
     }
 
-    /** Begins an entry; for a file, {@link #write} must follow with as many bytes as its status says. */
+    /** Starts an entry. For a regular file, the caller must then {@link #write} exactly its size in bytes. */
     void begin(Status status, String name, byte kind, String target, byte[] capability) throws IOException {
         byte[] nameBytes = FileNames.encode(name);
         byte[] targetBytes = FileNames.encode(target);
@@ -100,7 +100,7 @@ final class TarOutput {
         out.flush();
     }
 
-    /** Owners go without names: who unpacks takes those before numbers, and knows others. */
+    /** Omits user and group names: extractors prefer them to ids, and may map them differently. */
     private void describe(int mode, long user, long group, long modifiedSeconds) {
         put(Field.MODE, mode);
         put(Field.USER, user);
@@ -113,7 +113,7 @@ final class TarOutput {
         put(Field.SIZE, sizeBytes);
         put(Field.FORMAT, MAGIC);
         set(Field.KIND.offset, kind);
-        // The eight bytes of the sum count as blanks, and the last stays one.
+        // The eight checksum bytes count as spaces, and the last one remains a space.
         put(Field.CHECKSUM, checksum + 8L * ' ');
         set(Field.CHECKSUM.offset + Field.CHECKSUM.length, ' ');
         out.write(ZEROS, 0, paddingBytes);
@@ -134,7 +134,7 @@ final class TarOutput {
         }
     }
 
-    /** In octal digits where these suffice, else in bytes after one with the highest bit. */
+    /** Writes a number in octal if it fits, and otherwise in base-256, marked by the high bit. */
     private void put(Field field, long number) {
         int digits = field.length - 1;
         long left = number;

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * read. A file that shrinks while being read is padded with zeros, because its size is already in the archive.
  */
 public final class TreeArchive {
-    /** All that is in an archive begins at a multiple of it. */
+    /** The alignment of headers and file contents in a tar archive. */
     public static final int BLOCK_BYTES = 512;
 
     private static final int CHUNK_BYTES = 64 << 10;
@@ -96,9 +96,9 @@ public final class TreeArchive {
             }
         }
 
-        /** Returns what is at a path, or null; that costs less than a failure does. */
+        /** Returns the status of a path, or null if it does not exist, which is cheaper than an exception. */
         public static @Nullable Status find(Path path) throws IOException {
-            // With an absolute path the folder does not count.
+            // The directory descriptor is ignored for an absolute path.
             FileStatus found = FileStatus.find(-1, FileNames.decode(path.toAbsolutePath()));
             return found == null ? null : of(found);
         }
@@ -141,7 +141,7 @@ public final class TreeArchive {
             return kind() == LINK;
         }
 
-        /** Whether it is what an overlay puts in the place of a deleted file. */
+        /** Whether this is overlayfs's marker for a deleted file. */
         boolean isWhiteout() {
             return kind() == CHARACTER_DEVICE && device == 0;
         }
@@ -155,9 +155,9 @@ public final class TreeArchive {
         }
     }
 
-    // ---- files to archive
+    // ---- archiving
 
-    /** Whether a folder of an overlay hides what the layers below have in it. */
+    /** Whether an overlay directory hides its contents in lower layers. */
     static boolean isOpaque(Path directory) throws IOException {
         return Arrays.equals(YES, LinuxFiles.extendedAttribute(directory, "trusted.overlay.opaque"));
     }
@@ -174,7 +174,7 @@ public final class TreeArchive {
         private final MemorySegment chunk;
         private final byte[] bytes = new byte[CHUNK_BYTES];
 
-        /** @param chunk room for what is read at a time */
+        /** @param chunk the read buffer */
         Writer(TarOutput tar, boolean isLayer, LongPredicate enters, MemorySegment chunk) {
             this.tar = tar;
             this.isLayer = isLayer;
@@ -185,7 +185,7 @@ public final class TreeArchive {
         void write(int directory, String name, String entryName, int depth) throws IOException {
             FileStatus found = FileStatus.find(directory, name);
             if (found == null) {
-                // Deleted since its folder was listed.
+                // Deleted since its directory was listed.
                 return;
             }
             Status status = Status.of(found);
@@ -206,7 +206,7 @@ public final class TreeArchive {
                     }
                 }
                 case FIFO -> put(status, entryName, TarConstants.LF_FIFO, "");
-                // A socket is nothing without who listens; archives have no kind for it.
+                // tar has no entry type for sockets, which are useless without their listener.
                 case SOCKET -> {}
                 default -> throw new IOException(entryName + ": unknown file type");
             }
@@ -267,7 +267,7 @@ public final class TreeArchive {
                 throw ConfinedRoot.translate(e, entryName);
             }
             try {
-                // Nothing runs in a layer.
+                // No process can change a layer concurrently.
                 Status status = isLayer ? before : Status.of(FileStatus.of(fd));
                 if (!status.isFile()) {
                     return;
@@ -294,18 +294,16 @@ public final class TreeArchive {
     }
 
     /**
-     * Writes an archive of what is at a place.
+     * Archives an entry recursively.
      *
-     * @param name of the topmost entry; empty when only what is in the folder is wanted
-     * @param enters whether folders of a file system, by its number, are entered
+     * @param name name of the top entry; empty to archive only the directory's contents
+     * @param enters decides by device number whether to descend into a file system
      */
     public static void write(Entry place, String name, LongPredicate enters, OutputStream out) throws IOException {
         write(place, name, enters, false, out);
     }
 
-    /**
-     * Writes the upper folder of an overlay as a layer of an image: with marks for what is deleted, and whole seconds.
-     */
+    /** Archives an overlay's upper directory as an image layer, with whiteouts and with times in whole seconds. */
     static void writeLayer(Path upper, OutputStream out) throws IOException {
         try (ConfinedRoot root = ConfinedRoot.of(upper);
                 Entry place = root.entry("", true)) {
@@ -323,24 +321,24 @@ public final class TreeArchive {
         tar.finish();
     }
 
-    // ---- archive to files
+    // ---- extraction
 
-    /** Whether the first block of a file is that of an archive: it holds a sum of its own bytes. */
+    /** Whether a file's first block is a tar header with a valid checksum. */
     public static boolean isArchive(byte[] block) {
         try {
             return block.length == BLOCK_BYTES && TarUtils.verifyCheckSum(block) && block[0] != 0;
         } catch (IllegalArgumentException _) {
-            // Where the sum would be is no number.
+            // The checksum field is not a number.
             return false;
         }
     }
 
     /**
-     * Unpacks an archive.
+     * Extracts an archive.
      *
-     * @param root under which every name and link is resolved
-     * @param directory path under the root where the archive is unpacked
-     * @param noOverwriteDirNonDir whether a folder may not take the place of another file, nor the other way round
+     * @param root confines all names and links
+     * @param directory the destination, relative to the root
+     * @param noOverwriteDirNonDir whether to reject replacing a directory with a non-directory, or vice versa
      */
     public static void extract(ConfinedRoot root, String directory, InputStream in, boolean noOverwriteDirNonDir)
             throws IOException {
@@ -348,9 +346,9 @@ public final class TreeArchive {
     }
 
     /**
-     * Unpacks an archive into a folder.
+     * Extracts an archive into a directory.
      *
-     * @param owner whom all that is unpacked belongs to; null for whoever the archive names
+     * @param owner owner of all extracted files; null to use the owners in the archive
      */
     public static void extract(
             ConfinedRoot root,
@@ -398,12 +396,12 @@ public final class TreeArchive {
         }
     }
 
-    /** Returns a name that was read byte by byte. */
+    /** Decodes a name whose raw bytes were read as Latin-1. */
     private static String name(String read) {
         return FileNames.decode(read.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Makes an empty folder or file, and the folders on the way to it. */
+    /** Creates an empty directory or file, and its parent directories. */
     static void createMountPoint(ConfinedRoot root, String path, boolean directory) throws IOException {
         createParents(root, "", directory ? path + "/." : path);
         if (!directory) {
@@ -428,7 +426,7 @@ public final class TreeArchive {
             this.top = top;
         }
 
-        /** Returns the place of a name, which is good until the next call. */
+        /** Resolves a name. The entry is valid until the next call. */
         Entry place(String name) throws IOException {
             String whole = ConfinedRoot.clean(top.isEmpty() ? name : top + "/" + name);
             int slash = whole.lastIndexOf('/');
@@ -453,7 +451,7 @@ public final class TreeArchive {
         }
     }
 
-    /** Returns the place of an entry, in a folder that is made when the archive does not name it itself. */
+    /** Resolves an entry, creating missing parent directories. */
     private static Entry resolveEntry(ConfinedRoot root, String directory, String name) throws IOException {
         String whole = ConfinedRoot.clean(directory + "/" + name);
         try {
@@ -464,7 +462,7 @@ public final class TreeArchive {
         }
     }
 
-    /** Makes the folders that an archive does not name itself. */
+    /** Creates the parent directories that have no entry in the archive. */
     private static void createParents(ConfinedRoot root, String directory, String name) throws IOException {
         int slash = name.lastIndexOf('/');
         if (slash < 0) {
@@ -494,7 +492,7 @@ public final class TreeArchive {
             boolean noOverwriteDirNonDir)
             throws IOException {
         if (place.name().isEmpty()) {
-            // The folder itself: it keeps what it is.
+            // The destination directory itself is left unchanged.
             return;
         }
         int mode = entry.getMode() & 07777;
@@ -508,7 +506,7 @@ public final class TreeArchive {
             try {
                 Files.createDirectory(path);
             } catch (FileAlreadyExistsException e) {
-                // It gets the owner and the permissions of the archive.
+                // The existing directory gets the owner and mode from the archive.
             }
         } else if (entry.isSymbolicLink()) {
             Files.createSymbolicLink(path, FileNames.path(name(entry.getLinkName())));
@@ -542,7 +540,7 @@ public final class TreeArchive {
         return !other && entry.isFile();
     }
 
-    /** Deletes what is in the way of an entry; a folder stays where the archive has one, too. */
+    /** Deletes the file that an entry replaces, unless both are directories. */
     private static void removeExisting(Entry place, TarArchiveEntry entry, boolean noOverwriteDirNonDir)
             throws IOException {
         FileStatus there = place.find();
@@ -590,7 +588,7 @@ public final class TreeArchive {
         }
     }
 
-    /** Makes a new file. Mostly there is none yet, so that is tried before anybody looks. */
+    /** Creates a file, without checking first for an existing one, which is rare. */
     private static int create(Entry place, TarArchiveEntry entry, boolean noOverwriteDirNonDir) throws IOException {
         try {
             return LinuxFiles.createUnder(place.directoryFd(), place.name());
@@ -603,13 +601,13 @@ public final class TreeArchive {
         }
     }
 
-    /** Says of all that is no file with content what there is to say. */
+    /** Sets the owner, mode and mtime of an entry other than a regular file. */
     private static void applyMetadata(Entry place, TarArchiveEntry entry, int mode) throws IOException {
         Path path = place.path();
         LinuxFiles.setOwner(path, entry.getLongUserId(), entry.getLongGroupId());
         if (!entry.isSymbolicLink()) {
-            // After the owner: a change of owner takes the set-user-id bit away. By a descriptor, as chmod follows
-            // links and a container could have put one here meanwhile.
+            // chmod follows chown, which clears the setuid bit. It uses a descriptor because it follows symlinks, and
+            // the container could have swapped one in.
             int fd = LinuxFiles.openUnder(place.directoryFd(), place.name(), LinuxFiles.O_PATH | LinuxFiles.O_NOFOLLOW);
             try {
                 if (!Status.of(FileStatus.of(fd)).isLink()) {
@@ -622,7 +620,7 @@ public final class TreeArchive {
         LinuxFiles.setModified(path, entry.getLastModifiedTime().toInstant());
     }
 
-    /** Deletes what is at a place with all that is in it; no link is followed, also not one that just came. */
+    /** Deletes an entry recursively without following symlinks, even ones created concurrently. */
     private static void delete(Entry place) throws IOException {
         if (LinuxFiles.deleteUnder(place.directoryFd(), place.name())) {
             return;

@@ -31,7 +31,7 @@ public final class DiskCollector {
     /** Protects an image between its pull and the creation of its container. */
     private static final Duration AGE_MIN = Duration.ofSeconds(10);
 
-    /** What can be removed. */
+    /** The source of removable items. */
     public interface Garbage {
         /** Returns a path on each file system that items may be on. */
         List<Path> disks();

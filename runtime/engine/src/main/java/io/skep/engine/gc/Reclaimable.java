@@ -13,7 +13,7 @@ public record Reclaimable(String description, Path disk, Instant lastUsed, Remov
     /** Removes the item, and returns once its space is free. */
     @FunctionalInterface
     public interface Removal {
-        /** Returns false if the item has to stay after all. */
+        /** Returns false if the item turns out to be needed. */
         boolean run() throws InterruptedException;
     }
 }

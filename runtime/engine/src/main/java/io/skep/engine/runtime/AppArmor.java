@@ -36,7 +36,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AppArmor.class);
 
-    /** What a container may not do, whatever its capabilities are. */
+    /** Restrictions that apply regardless of a container's capabilities. */
     private static final String RULES = """
             network,
             # Also through socketcall, whose arguments seccomp cannot see.
@@ -80,9 +80,9 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
     }
 
     /**
-     * Returns the profile of a container, or the empty text where there is no AppArmor.
+     * Returns a container's profile, or an empty string if AppArmor is unavailable.
      *
-     * @param requested name of one, or empty
+     * @param requested a profile name, or empty
      */
     public String profile(String requested, boolean privileged) {
         if (!isUsable()) {
@@ -109,8 +109,8 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
     }
 
     /**
-     * Makes sure that a profile is there when a container is started: loads a default one, which somebody may have
-     * unloaded, and refuses others by name.
+     * Ensures that a profile is loaded before a container starts. Loads a default profile, which may have been
+     * unloaded; any other missing profile is an error.
      */
     public void require(String profile) throws IOException {
         if (profile.isEmpty() || profile.equals(SecurityOptions.UNCONFINED) || isLoaded(profile)) {
@@ -164,7 +164,7 @@ public record AppArmor(Path enabled, Path profiles, Path parser) {
     /**
      * Returns the default rules as a profile of that name.
      *
-     * @param directory where the host has what profiles include
+     * @param directory the host's AppArmor include directory
      */
     public static String text(String profile, Path directory) {
         // Under ABIs after 4.0, the rule "network" does not include unix sockets.

@@ -38,9 +38,9 @@ public record CgroupControllers(
     }
 
     /**
-     * Finds out what containers can be limited in.
+     * Detects the available controllers.
      *
-     * @param root where control groups of version 2 are, or folders with those of version 1
+     * @param root the cgroup v2 mount, or the parent of the cgroup v1 hierarchies
      */
     public static CgroupControllers probe(Path root) {
         try {
@@ -69,7 +69,7 @@ public record CgroupControllers(
         }
     }
 
-    /** Looks into the first group that a controller is on for: the root of all has no such files. */
+    /** Checks the first child cgroup that has the controller enabled, because the root cgroup lacks these files. */
     private static boolean groupsHave(Path root, String mark, String... wanted) throws IOException {
         try (DirectoryStream<Path> groups = Files.newDirectoryStream(root, each -> Files.exists(each.resolve(mark)))) {
             for (Path group : groups) {
@@ -79,7 +79,7 @@ public record CgroupControllers(
         return true;
     }
 
-    /** Returns what users of this machine should know before they miss it. */
+    /** Returns warnings about the limits that this host does not support. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         if (!memory) {
@@ -101,9 +101,9 @@ public record CgroupControllers(
     }
 
     /**
-     * Returns the limits without those that cannot be set.
+     * Returns the limits without the unsupported ones.
      *
-     * @param discarded hears of each of these
+     * @param discarded receives a warning for each discarded limit
      */
     public Resources supportedLimits(Resources requested, Consumer<String> discarded) {
         Resources.Builder possible = requested.toBuilder();

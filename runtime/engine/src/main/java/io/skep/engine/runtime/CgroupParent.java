@@ -17,9 +17,9 @@ public record CgroupParent(String path, boolean owned) {
     private static final String FENCES = "fences";
 
     /**
-     * Finds the control group that those of containers are made in.
+     * Resolves the parent cgroup.
      *
-     * @param wanted by the user, or empty
+     * @param wanted the configured path, or empty for the default
      */
     public static CgroupParent of(String wanted) throws IOException {
         String path = wanted.isEmpty() ? DEFAULT : wanted;
@@ -27,7 +27,7 @@ public record CgroupParent(String path, boolean owned) {
                 path, wanted.isEmpty() || directories(path).stream().noneMatch(Files::exists));
     }
 
-    /** Returns where it is: in each hierarchy of version 1, or in the only one of version 2. */
+    /** Returns a cgroup's possible directories: one per v1 hierarchy, and the one for v2. */
     private static List<Path> directories(String path) throws IOException {
         Path below = Path.of("/").relativize(Path.of("/").resolve(path));
         List<Path> places = new ArrayList<>(List.of(ROOT.resolve(below)));
@@ -50,7 +50,9 @@ public record CgroupParent(String path, boolean owned) {
         }
     }
 
-    /** Takes it away wherever nothing is in it. Must not be called while a container is started. */
+    /**
+     * Removes the cgroup from each hierarchy in which it is empty. Must not run concurrently with a container start.
+     */
     public void removeIfEmpty() throws IOException {
         removeIfEmpty(path + "/" + FENCES);
         if (owned) {
@@ -64,7 +66,7 @@ public record CgroupParent(String path, boolean owned) {
                 try {
                     Files.delete(place);
                 } catch (IOException e) {
-                    // The kernel keeps a group that another one, or a process, is in.
+                    // The cgroup still has a child or a process.
                 }
             }
         }

@@ -12,23 +12,23 @@ import java.util.regex.Pattern;
 
 /** Validates sets of CPUs and memory nodes, written as {@code 0-2,7}. */
 public final class Cpuset {
-    /** More than any kernel knows. */
+    /** No kernel supports a higher number. */
     private static final int NUMBER_MAX = 8191;
 
     private static final Pattern RANGE = Pattern.compile("(\\d{1,4})(?:-(\\d{1,4}))?");
 
     private Cpuset() {}
 
-    /** Refuses processors and memory nodes that this machine has not. */
+    /** Rejects CPUs and memory nodes that this host lacks. */
     static void check(Resources requested) {
         check("cpuset cpus", "CPUs", requested.getCpusetCpus(), available("cpuset.cpus"));
         check("cpuset mems", "memory nodes", requested.getCpusetMems(), available("cpuset.mems"));
     }
 
     /**
-     * Refuses members that this machine has not.
+     * Rejects a set with unavailable members.
      *
-     * @param there what there is, or empty when that is not known
+     * @param there the available set, or empty if unknown
      */
     public static void check(String what, String members, String requested, String there) {
         if (requested.isEmpty()) {
@@ -45,13 +45,13 @@ public final class Cpuset {
         }
     }
 
-    /** Returns what the control groups of this machine have, be they of version 2 or 1. */
+    /** Reads the available set from cgroup v2 or v1. */
     private static String available(String file) {
         for (String path : List.of("/sys/fs/cgroup/" + file + ".effective", "/sys/fs/cgroup/cpuset/" + file)) {
             try {
                 return Files.readString(Path.of(path)).strip();
             } catch (IOException e) {
-                // They are of the other version, or there are none.
+                // The host uses the other cgroup version, or neither.
             }
         }
         return "";

@@ -62,9 +62,9 @@ public final class Devices {
     }
 
     /**
-     * Returns the devices that a container gets beside those that every container has.
+     * Returns a container's devices in addition to the defaults.
      *
-     * @param uid the container's user, who owns CDI devices that name no owner
+     * @param uid the container's user, the default owner of CDI devices
      */
     public static List<Device> of(HostConfig host, CdiEdits cdi, long uid, long gid) {
         List<Device> all = new ArrayList<>();
@@ -178,7 +178,7 @@ public final class Devices {
         }
     }
 
-    /** Returns the numbers of a device, for limits of what is read and written. */
+    /** Looks up a block device's major and minor numbers, for I/O limits. */
     static TreeArchive.Status numbers(String path) {
         try {
             TreeArchive.Status status = TreeArchive.Status.of(Path.of(path));

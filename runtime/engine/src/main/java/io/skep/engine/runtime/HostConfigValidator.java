@@ -17,7 +17,7 @@ public final class HostConfigValidator {
     private static final int BLKIO_WEIGHT_MAX = 1000;
     private static final int OOM_SCORE_MAX = 1000;
 
-    /** Begins a mode that names another container. */
+    /** Prefix of a namespace mode that refers to another container. */
     public static final String CONTAINER_MODE_PREFIX = "container:";
 
     private HostConfigValidator() {}
@@ -69,7 +69,7 @@ public final class HostConfigValidator {
         }
     }
 
-    /** Refuses limits that cannot be set, when a container is created and when it is updated. */
+    /** Validates resource limits on create and on update. */
     public static void check(Resources requested, boolean unifiedCgroups) {
         if (requested.getMemory() != 0 && requested.getMemory() < MEMORY_BYTES_MIN) {
             throw EngineException.invalid("Minimum memory limit allowed is 6MB");

@@ -34,7 +34,7 @@ public record HostFeatures(
         }
     }
 
-    /** A process can give on only what it has itself, which on a machine that is a guest may be less than all. */
+    /** The engine can grant only its own capabilities, which may be restricted on a guest system. */
     private static long ownCapabilities() {
         try {
             for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
@@ -49,7 +49,7 @@ public record HostFeatures(
         return -1;
     }
 
-    /** Returns the path of the init for {@code --init}, or fails with what to install. */
+    /** Returns the init binary for {@code --init}, or fails with installation advice. */
     public String requireInit() {
         String init = init();
         if (init.isEmpty()) {
@@ -58,7 +58,7 @@ public record HostFeatures(
         return init;
     }
 
-    /** Returns the path of the init for {@code --init}, or empty. One that is installed later needs no restart. */
+    /** Returns the init binary for {@code --init}, or empty. Not cached, so installing one needs no restart. */
     public String init() {
         return InitPrograms.find();
     }

@@ -36,13 +36,13 @@ import java.util.TreeSet;
  * <p>The spec is a plain tree of maps and lists, because only the runtime reads it.
  */
 public final class OciSpecification {
-    /** The type under which containerd keeps the specification of a container. */
+    /** containerd's type URL for an OCI spec. */
     private static final String SPECIFICATION_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Spec";
 
     private static final String PROCESS_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Process";
     private static final String RESOURCES_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/LinuxResources";
 
-    /** Where the program is mounted that is the first process with {@code --init}. */
+    /** Mount point of the {@code --init} binary in the container. */
     private static final String INIT_PATH = "/sbin/docker-init";
 
     private static final JsonStream STREAM = JsonStream.builder().build();
@@ -50,7 +50,7 @@ public final class OciSpecification {
     private static final int SHM_BYTES_DEFAULT = 64 << 20;
     private static final String DEFAULT_PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    /** The modes in which a container has shared memory of its own. */
+    /** The IPC modes with a private /dev/shm. */
     private static final Set<String> SHM_MODES = Set.of("", "private");
 
     private static final List<String> MASKED_PATHS = withThrottleCounters(
@@ -124,7 +124,7 @@ public final class OciSpecification {
         }
     }
 
-    /** Returns the whole specification, as containerd wants it. */
+    /** Returns the full OCI spec, encoded for containerd. */
     public static Any of(Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment) {
         Map<String, Object> root = new LinkedHashMap<>();
         root.put("path", "rootfs");
@@ -148,12 +148,12 @@ public final class OciSpecification {
         return any(SPECIFICATION_TYPE, all);
     }
 
-    /** Returns limits that are changed while the container runs. */
+    /** Returns the resources spec for updating a running container. */
     public static Any resources(Resources resources, boolean unifiedCgroups) {
         return any(RESOURCES_TYPE, limits(resources, unifiedCgroups));
     }
 
-    /** Returns one more process for a running container. */
+    /** Returns the spec of an exec process. */
     public static Any process(
             Config config, HostConfig host, RuntimeEnvironment runtimeEnvironment, boolean privileged) {
         HostConfig requested = privileged ? host.toBuilder().setPrivileged(true).build() : host;
@@ -246,7 +246,7 @@ public final class OciSpecification {
         return all;
     }
 
-    /** No limit is -1 to users, and the largest number to the kernel. */
+    /** Unlimited is -1 in the API, and the largest unsigned value in the kernel. */
     private static Object unsigned(long limit) {
         return limit < 0 ? new BigInteger("18446744073709551615") : (Object) limit;
     }
@@ -302,7 +302,7 @@ public final class OciSpecification {
         if (!runtimeEnvironment.init().isEmpty()) {
             all.add(new OciMount(INIT_PATH, "bind", runtimeEnvironment.init(), List.of("bind", "ro")));
         }
-        // What a user mounts takes the place of a default.
+        // A user's mount replaces the default at the same destination.
         for (OciMount mounted : runtimeEnvironment.mounts()) {
             all.removeIf(each -> each.destination().equals(mounted.destination()));
             all.add(mounted);
@@ -345,7 +345,7 @@ public final class OciSpecification {
             namespaces.add(
                     namespace("ipc", runtimeEnvironment.joinedNamespaces().getOrDefault("ipc", "")));
         }
-        // Also where everything is allowed: whoever manages control groups in there must not find those of the host.
+        // Also for privileged containers: a cgroup manager inside must not see the host's cgroups.
         boolean ownCgroups = host.getCgroupnsMode().isEmpty()
                 ? runtimeEnvironment.unifiedCgroups()
                 : host.getCgroupnsMode().equals("private");
@@ -378,7 +378,7 @@ public final class OciSpecification {
         return linux;
     }
 
-    /** Without capabilities, too, a process may serve any port of a network of its own, and ping from there. */
+    /** In its own network namespace, a container may bind any port and ping without capabilities. */
     private static Map<String, String> sysctls(Config config, HostConfig host) {
         Map<String, String> settings = new LinkedHashMap<>();
         if (!host.getNetworkMode().equals("host")
@@ -393,7 +393,7 @@ public final class OciSpecification {
         return settings;
     }
 
-    /** What a container sees of later mounts of the host, and the host of the container's, goes through its root. */
+    /** Mount propagation between host and container requires matching propagation on the container's root. */
     private static String propagation(List<OciMount> mounts) {
         String found = "";
         for (OciMount mounted : mounts) {
@@ -407,7 +407,7 @@ public final class OciSpecification {
         return found;
     }
 
-    /** Fills in which parts of /proc and /sys are hidden or cannot be written, where the user does not say it. */
+    /** Fills in the default masked and read-only paths of /proc and /sys, unless the user has set them. */
     public static HostConfig withDefaultPaths(HostConfig host) {
         if (host.getPrivileged()) {
             return host;
@@ -476,7 +476,7 @@ public final class OciSpecification {
         } else {
             putPositive(cpu, "period", requested.getCpuPeriod());
             if (requested.getCpuQuota() != 0) {
-                // Any negative number takes the limit away.
+                // Any negative quota means unlimited.
                 cpu.put("quota", Math.max(-1, requested.getCpuQuota()));
             }
         }
@@ -562,7 +562,7 @@ public final class OciSpecification {
         }
     }
 
-    /** Returns the devices a container may use: making any node is allowed, opening only those that harm nobody. */
+    /** Returns the default device cgroup rules: any node may be created, but only harmless ones opened. */
     private static List<Map<String, Object>> devices(boolean privileged) {
         if (privileged) {
             return List.of(device(true, "", -1, -1, "rwm"));

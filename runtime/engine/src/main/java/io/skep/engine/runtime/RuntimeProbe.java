@@ -32,10 +32,10 @@ final class RuntimeProbe {
     }
 
     /**
-     * Makes a container and takes it away.
+     * Creates and deletes a test container.
      *
-     * @param directory is made, and gone afterwards; where programs can be started from
-     * @param controlGroupParent what the container's control group is made in
+     * @param directory created and deleted by this call; must not be on a noexec mount
+     * @param controlGroupParent parent of the container's cgroup
      */
     static boolean succeeds(String program, Path directory, String controlGroupParent) throws InterruptedException {
         try {
@@ -70,7 +70,7 @@ final class RuntimeProbe {
         return directory.resolve("output");
     }
 
-    /** Its output goes to a file: what is made inherits it, and would hold a pipe open. */
+    /** Output goes to a file, because the container inherits it and would hold a pipe open. */
     private boolean run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(
                 List.of(program, "--root", directory.resolve("state").toString()));

@@ -47,9 +47,9 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
     }
 
     /**
-     * Returns the runtimes that are configured, and crun where it is installed.
+     * Returns the configured runtimes, plus crun if it is installed.
      *
-     * @param normal the default; when it is empty, that is runc until crun was tried, or crun on a machine without runc
+     * @param normal the default runtime; if empty, runc until crun has been probed, or crun if runc is missing
      */
     public static Runtimes of(Map<String, String> configured, String normal, Predicate<String> installed) {
         Map<String, String> paths = new HashMap<>(configured);
@@ -60,7 +60,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
         return new Runtimes(paths, !normal.isEmpty() ? normal : withoutRunc ? CRUN : RUNC, CALL_TIMEOUT);
     }
 
-    /** Returns the same runtimes once it is known which of them cannot be used on a machine. */
+    /** Returns a copy that marks the runtimes that are incompatible with the host. */
     public Runtimes checkedAgainst(HostFeatures host) throws InterruptedException {
         Set<String> unusable = new HashSet<>();
         for (Map.Entry<String, String> each : paths.entrySet()) {
@@ -75,11 +75,11 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
     }
 
     /**
-     * Returns the same runtimes with crun as the default if it works on this machine: it starts a container with a
-     * third less CPU than runc.
+     * Returns a copy with crun as the default if it works on this host, because it starts a container with a third less
+     * CPU than runc.
      *
-     * @param directory is made for a trial, and gone afterwards
-     * @param controlGroupParent what those of containers are made in
+     * @param directory created for the probe and deleted afterwards
+     * @param controlGroupParent the parent cgroup of containers
      */
     public Runtimes preferringCrun(Path directory, String controlGroupParent) throws InterruptedException {
         String program = paths.get(CRUN);
@@ -107,7 +107,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
         return name.isEmpty() || emulatesNvidia(name) ? defaultName : name;
     }
 
-    /** Refuses a runtime that is not known or cannot be used here. */
+    /** Rejects an unknown or incompatible runtime. */
     public void check(String name) {
         String asked = resolve(name);
         if (!paths.containsKey(asked)) {
@@ -119,7 +119,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
     }
 
     /**
-     * Returns what containerd is told.
+     * Returns the runtime configuration for containerd.
      *
      * @param name a runtime, or empty for the default
      */

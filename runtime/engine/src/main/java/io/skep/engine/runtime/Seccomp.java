@@ -30,15 +30,15 @@ public final class Seccomp {
     /** Sockets to the kernel's crypto API, a repeated source of privilege escalations. */
     private static final long AF_ALG = 38;
 
-    /** Sockets to the hypervisor: they know no network namespace. */
+    /** Sockets to the hypervisor, which network namespaces do not isolate. */
     private static final long AF_VSOCK = 40;
 
-    /** The flags of clone that make namespaces. */
+    /** The clone flags that create namespaces. */
     private static final long NAMESPACE_FLAGS = 0x7e020000L;
 
     private static final long[] PERSONALITIES = {0, 8, 0x20000, 0x20008, 0xffffffffL};
 
-    /** The architectures whose calls a kernel takes, by the one it is made for; as Java names it. */
+    /** The system call ABIs that a kernel accepts, by Java's {@code os.arch}. */
     private static final Map<String, List<String>> ARCHITECTURES = Map.of(
             "amd64", List.of("SCMP_ARCH_X86_64", "SCMP_ARCH_X86", "SCMP_ARCH_X32"),
             "aarch64", List.of("SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"),
@@ -59,15 +59,15 @@ public final class Seccomp {
     private final String architecture;
 
     /**
-     * Makes profiles for an architecture.
+     * Creates a generator for one architecture.
      *
-     * @param architecture as Java names it
+     * @param architecture as in Java's {@code os.arch}
      */
     public Seccomp(String architecture) {
         this.architecture = architecture;
     }
 
-    /** Returns the profile of a container with these capabilities whose user asked for none. */
+    /** Returns the default profile for a container with these capabilities. */
     public Map<String, Object> defaultProfile(Collection<String> capabilities) {
         List<Object> rules = new ArrayList<>();
         List<String> allowed = new ArrayList<>();
@@ -89,8 +89,8 @@ public final class Seccomp {
         if (!capabilities.contains("CAP_SYS_ADMIN")) {
             int flags = architecture.equals("s390x") ? 1 : 0;
             rules.add(rule(List.of("clone"), ALLOW, argument(flags, NAMESPACE_FLAGS, 0, "SCMP_CMP_MASKED_EQ")));
-            // Its flags are in memory, where no filter sees them: libraries take clone when they are told it is
-            // missing.
+            // seccomp cannot inspect clone3's flags, which are passed in memory. ENOSYS makes libraries fall back to
+            // clone.
             Map<String, Object> missing = rule(List.of("clone3"), ERROR);
             missing.put("errnoRet", ENOSYS);
             rules.add(missing);
@@ -140,12 +140,12 @@ public final class Seccomp {
         return List.of(argument);
     }
 
-    // ---- a profile of the user's
+    // ---- custom profiles
 
     /**
-     * Returns what the runtime is told for a profile in Docker's form.
+     * Converts a profile from Docker's format to OCI's.
      *
-     * @throws EngineException INVALID when it is none
+     * @throws EngineException INVALID if it is malformed
      */
     Map<String, Object> customProfile(String json, Collection<String> capabilities) {
         Map<String, Object> asked = parse(json);
@@ -239,7 +239,7 @@ public final class Seccomp {
         }
     }
 
-    /** Returns a value without its nulls, as profiles mean nothing by them, and with whole numbers. */
+    /** Recursively drops nulls, which have no meaning in profiles, and converts numbers to integers. */
     private static @Nullable Object cleaned(@Nullable Object value) throws IOException {
         return switch (value) {
             case Map<?, ?> map -> {
@@ -268,7 +268,7 @@ public final class Seccomp {
     }
 
     private static BigInteger whole(BigDecimal number) throws IOException {
-        // A huge exponent would make a number of as many digits.
+        // A huge exponent would expand into a huge integer.
         if (number.scale() < -20) {
             throw new IOException("number out of range");
         }

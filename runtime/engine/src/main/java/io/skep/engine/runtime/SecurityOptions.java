@@ -18,9 +18,9 @@ public record SecurityOptions(String seccomp, String apparmor, boolean noNewPriv
     private static final Path SELINUX = Path.of("/sys/fs/selinux/enforce");
 
     /**
-     * Reads the options.
+     * Parses the options.
      *
-     * @throws EngineException INVALID when one is not known or this machine has not what it needs
+     * @throws EngineException INVALID if one is unknown or not supported on this host
      */
     public static SecurityOptions of(HostConfig host) {
         String seccomp = "";

@@ -21,7 +21,7 @@ public final class SharedMemory {
 
     private SharedMemory() {}
 
-    /** Returns what is mounted at {@code /dev/shm}; nothing for a container that shares none. */
+    /** Returns the {@code /dev/shm} mount; empty if the container does not share IPC. */
     public static List<OciMount> activate(Path directory, ContainerRecord container) throws IOException {
         HostConfig host = container.getHostConfig();
         if (host.getIpcMode().equals("shareable")) {

@@ -21,7 +21,7 @@ record DeclaredMount(Path target, String type, String options, Path sourceFile) 
     private static final Set<String> CLUSTER_TYPES =
             Set.of("glusterfs", "ceph", "gfs2", "ocfs2", "lustre", "beegfs", "moosefs", "lizardfs", "davfs", "fuse");
 
-    /** Returns whether it needs the network or a program, and so may come later than the engine. */
+    /** Returns whether it depends on the network or a FUSE process, and so may be mounted after the engine starts. */
     boolean isShared() {
         return isSharedType(type) || List.of(options.split(",", -1)).contains("_netdev");
     }
@@ -32,9 +32,9 @@ record DeclaredMount(Path target, String type, String options, Path sourceFile) 
     }
 
     /**
-     * Reads all declarations; what names no absolute mount point is passed over.
+     * Reads all declarations, ignoring those without an absolute mount point.
      *
-     * @param settings the machine's {@code /etc}
+     * @param settings the host's {@code /etc}
      */
     static List<DeclaredMount> all(Path settings) throws IOException {
         List<DeclaredMount> all = new ArrayList<>();
@@ -81,7 +81,7 @@ record DeclaredMount(Path target, String type, String options, Path sourceFile) 
         return keys;
     }
 
-    /** Returns the lines that are no comments, whatever those are encoded in; a masked unit has none. */
+    /** Returns the lines without comments, which may be in any encoding. A masked unit has no lines. */
     private static List<String> lines(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
             return List.of();

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param shared whether it lies in a network or cluster file system, mounted or only declared
  */
 public record HostPath(boolean exists, boolean shared) {
-    /** Looks at a path. Blocks while its file server does not respond. */
+    /** Inspects a path. Blocks while its file server does not respond. */
     public static HostPath of(String path) throws IOException {
         try {
             SharedMountGuard.OF_HOST.requireMounted(path);

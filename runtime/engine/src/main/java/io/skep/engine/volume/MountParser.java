@@ -84,7 +84,7 @@ final class MountParser {
         }
     }
 
-    /** Returns all that a container is to have, by its destination; the later form wins over the earlier. */
+    /** Returns a container's mounts by destination. A later form overrides an earlier one. */
     static Map<String, MountSpec> parse(ContainerRecord container, Function<String, ContainerRecord> others) {
         HostConfig host = container.getHostConfig();
         Map<String, MountSpec> all = new LinkedHashMap<>();
@@ -153,7 +153,7 @@ final class MountParser {
     }
 
     private static void rejectRelabeling(String mode) {
-        // Without SELinux there are no labels, and nothing is to be done.
+        // Without SELinux, relabeling is a no-op.
         if (mode.equalsIgnoreCase("z") && Files.exists(Path.of("/sys/fs/selinux/enforce"))) {
             throw EngineException.invalid("invalid mode: " + mode
                     + ": this engine does not change SELinux labels; label the directory with chcon instead");
@@ -399,7 +399,7 @@ final class MountParser {
 
     // ---- tmpfs
 
-    /** Returns the options of a tmpfs: what harms nobody, unless the user says otherwise. */
+    /** Merges the user's tmpfs options over safe defaults. */
     static List<String> tmpfsOptions(String destination, String asked) {
         destination(destination, "tmpfs");
         List<String> options = new ArrayList<>(List.of("noexec", "nosuid", "nodev", "rprivate"));

@@ -12,31 +12,31 @@ import java.util.function.Function;
 
 /** Provides the volumes and bind mounts of containers. */
 public interface MountProvider {
-    /** A container was there before this engine started: what it uses is in use. */
+    /** Marks the volumes of a container that was loaded at startup as in use. */
     void register(ContainerRecord container);
 
     /** Fails as UNAVAILABLE while one of the {@code Mounts} lies in a shared file system that is not mounted. */
     void requireSources(HostConfig host);
 
     /**
-     * Decides what is mounted where and makes the volumes that are not there, when a container is created.
+     * Resolves the mounts of a new container and creates missing volumes.
      *
-     * @param container without its mounts yet
-     * @param others finds the containers whose volumes it shares
+     * @param container the record, still without mounts
+     * @param others looks up containers for {@code --volumes-from}
      */
     List<MountPoint> create(ContainerRecord container, Function<String, ContainerRecord> others);
 
     /**
-     * Fills volumes that are empty with what the image has in their place.
+     * Populates empty volumes with the image's files at their destinations.
      *
-     * @param rootfs how the container's file system is mounted
+     * @param rootfs the mounts of the container's root file system
      */
     void populate(ContainerRecord container, List<Mount> rootfs) throws IOException;
 
     /**
-     * Makes the mounts ready before a start; fails when a bind's source is not there.
+     * Prepares the mounts for a start; fails if a bind source does not exist.
      *
-     * @return what the runtime mounts, in this order
+     * @return the mounts for the OCI spec, in order
      */
     List<OciMount> activate(ContainerRecord container);
 
@@ -44,24 +44,24 @@ public interface MountProvider {
     void beforeStart(ContainerRecord container, int pid);
 
     /**
-     * Opens the file system of a container that does not run.
+     * Mounts the file system of a stopped container.
      *
-     * @param rootfs how it is mounted
-     * @param withVolumes whether volumes and folders of the host are in their places
+     * @param rootfs the mounts of its snapshot
+     * @param withVolumes whether to include volumes and bind mounts
      */
     MountedRoot open(ContainerRecord container, List<Mount> rootfs, boolean readOnly, boolean withVolumes)
             throws IOException;
 
-    /** A container that a former engine started goes on. */
+    /** Adopts the mounts of a container that an earlier engine started. */
     void resume(ContainerRecord container);
 
-    /** Takes back what {@link #activate} did, after the end of a container. */
+    /** Undoes {@link #activate} after a container exits. */
     void deactivate(ContainerRecord container);
 
     /**
-     * The container is gone.
+     * Releases the volumes of a removed container.
      *
-     * @param anonymousToo whether volumes without a name go with it
+     * @param anonymousToo whether to remove its anonymous volumes
      */
     void release(ContainerRecord container, boolean anonymousToo);
 }

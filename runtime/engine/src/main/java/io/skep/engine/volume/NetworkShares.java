@@ -21,7 +21,7 @@ final class NetworkShares {
     private static final Set<String> CIFS = Set.of("cifs", "smb3");
     private static final Pattern ADDRESS = Pattern.compile("(addr|ip)=(.*)");
 
-    /** {@code HOST:/PATH} with brackets around an address of IPv6, or {@code //HOST/SHARE}. */
+    /** A device is {@code HOST:/PATH}, with an IPv6 address in brackets, or {@code //HOST/SHARE}. */
     private static final Pattern NFS_DEVICE = Pattern.compile("(\\[[^]]+]|[^:/]+):.*");
 
     private static final Pattern CIFS_DEVICE = Pattern.compile("[/\\\\]{2}([^/\\\\]+).*");
@@ -33,10 +33,10 @@ final class NetworkShares {
     }
 
     /**
-     * Returns the options with the address of the server.
+     * Returns the options with the server's IP address.
      *
-     * @param device where the server is named when no option does
-     * @param options with commas between
+     * @param device supplies the server name if no option does
+     * @param options comma-separated
      */
     static List<String> options(String type, String device, String options) throws IOException {
         List<String> all = new ArrayList<>();
@@ -71,7 +71,7 @@ final class NetworkShares {
         void run() throws IOException;
     }
 
-    /** Does what may wait in the kernel for long on a thread of its own, as virtual threads share a few. */
+    /** Runs a call that may block in the kernel on its own thread, because virtual threads share few carriers. */
     static void runOnPlatformThread(Call call) throws IOException {
         FutureTask<Boolean> task = new FutureTask<>(() -> {
             call.run();

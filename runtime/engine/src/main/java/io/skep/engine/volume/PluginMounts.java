@@ -123,7 +123,7 @@ final class PluginMounts {
         }
     }
 
-    /** Waits for earlier calls, but not behind a whole queue of them that a hung plugin lets time out. */
+    /** Waits for earlier calls, with a timeout because many may be queued behind a hung plugin. */
     private void lockCalls() {
         try {
             if (!calls.tryLock(VolumePlugin.TIMEOUT.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS)) {

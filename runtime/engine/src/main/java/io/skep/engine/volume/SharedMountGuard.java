@@ -19,20 +19,20 @@ import java.util.List;
 final class SharedMountGuard {
     static final SharedMountGuard OF_HOST = new SharedMountGuard(Path.of("/etc"));
 
-    /** As many as the kernel follows. */
+    /** The kernel's symlink limit. */
     private static final int LINKS_MAX = 40;
 
     private final Path settings;
 
-    /** @param settings the machine's {@code /etc} */
+    /** @param settings the host's {@code /etc} */
     SharedMountGuard(Path settings) {
         this.settings = settings;
     }
 
     /**
-     * Makes sure that the shared file systems which a path lies in are mounted. The path need not exist.
+     * Checks that the shared file systems containing a path are mounted. The path need not exist.
      *
-     * @throws EngineException UNAVAILABLE when one is not
+     * @throws EngineException UNAVAILABLE if one is not
      */
     void requireMounted(String source) {
         try {
@@ -73,10 +73,10 @@ final class SharedMountGuard {
                     target + " is not mounted" + declared + ": mount it on this node, or remove the entry");
         }
         try {
-            // This sets an automount off, and finds a FUSE mount whose program has died.
+            // Triggers an automount, and detects a FUSE mount whose process has died.
             LinuxFiles.close(LinuxFiles.open(target, LinuxFiles.O_RDONLY | LinuxFiles.O_NONBLOCK));
         } catch (LinuxException e) {
-            // A server that refuses root has answered.
+            // A server that denies access to root is still responding.
             if (e.errno() != LinuxException.EACCES && e.errno() != LinuxException.EPERM) {
                 throw new EngineException(
                         EngineException.Kind.UNAVAILABLE,
@@ -88,9 +88,9 @@ final class SharedMountGuard {
     }
 
     /**
-     * Follows links, also those whose end is not there yet.
+     * Resolves symlinks, including dangling ones.
      *
-     * @param points are not looked at while mounted: a server that hangs shall hold up its own users only
+     * @param points mount points that are not accessed while mounted, so that a hung server blocks only its own users
      */
     private static Path resolve(Path path, List<Path> points) throws IOException {
         Path rest = path;

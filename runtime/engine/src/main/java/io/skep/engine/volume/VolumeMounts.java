@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * created at the last moment could escape the volume.
  */
 public final class VolumeMounts implements MountProvider {
-    /** Whether this machine's kernel can make a mount read-only with all that is mounted below it. */
+    /** Whether the kernel supports recursive read-only mounts. */
     static final boolean RECURSIVE_READ_ONLY = supportsRecursiveReadOnly(System.getProperty("os.version"));
 
     private static final Logger LOG = LoggerFactory.getLogger(VolumeMounts.class);
@@ -66,9 +66,9 @@ public final class VolumeMounts implements MountProvider {
     private final ExecutorService executor;
 
     /**
-     * Takes away what a killed engine left mounted for a moment.
+     * Removes the temporary mounts that a killed engine left.
      *
-     * @param folder where mounts are made that end with the machine
+     * @param folder holds mount points; does not survive a reboot
      */
     public VolumeMounts(Volumes volumes, WriterFences fences, ImageMounts images, Path folder, ExecutorService executor)
             throws IOException {
@@ -273,7 +273,7 @@ public final class VolumeMounts implements MountProvider {
                         "tmpfs",
                         "tmpfs",
                         MountParser.tmpfsOptions(destination, options))));
-        // What lies in another comes after it.
+        // Mount parents before the mounts nested in them.
         all.sort(Comparator.comparingInt(each -> Path.of(each.destination()).getNameCount()));
         return all;
     }
@@ -306,12 +306,12 @@ public final class VolumeMounts implements MountProvider {
         return new OciMount(point.getDestination(), "bind", point.getSource(), options);
     }
 
-    /** Returns the option that protects a mount, and all that is mounted below it unless that is not wanted. */
+    /** Returns the read-only option: recursive if the kernel supports that and the user has not opted out. */
     private static String readOnly(MountPoint point) {
         return RECURSIVE_READ_ONLY && !point.getOptionsList().contains("ro") ? "rro" : "ro";
     }
 
-    /** Linux can do that since 5.12. */
+    /** Recursive read-only mounts require Linux 5.12. */
     public static boolean supportsRecursiveReadOnly(String release) {
         String[] numbers = release.split("\\D+", 3);
         return numbers.length > 1 && Integer.parseInt(numbers[0]) * 1000 + Integer.parseInt(numbers[1]) >= 5012;
@@ -339,7 +339,7 @@ public final class VolumeMounts implements MountProvider {
         Path data = volumes.mount(point.getName(), container.getId(), attributes(container, point));
         List<String> options = new ArrayList<>();
         options.add("rbind");
-        // With rw, runc 1.2 and later would take back what else the volume was mounted with, such as noexec.
+        // Omit rw: with it, runc 1.2 and later clear the volume's other mount flags, such as noexec.
         if (!point.getWritable()) {
             options.add(readOnly(point));
         }
@@ -512,7 +512,7 @@ public final class VolumeMounts implements MountProvider {
         if (!withVolumes) {
             return MountedRoot.of(roots(), rootfs, readOnly);
         }
-        // Where the image has no place for a mount one is made, as at a start.
+        // Writable if there are mounts, so that missing mount points can be created, as at a start.
         MountedRoot opened = MountedRoot.of(roots(), rootfs, readOnly && container.getMountsCount() == 0);
         // Not earlier, because a plugin's unmount also ends the binds of its file system.
         opened.afterClose(() -> deactivate(container));
@@ -538,7 +538,7 @@ public final class VolumeMounts implements MountProvider {
         }
     }
 
-    /** Returns where the files of a mount are for a container that does not run, or null when it has none. */
+    /** Returns the host path of a stopped container's mount, or null if it has none. */
     private @Nullable Path source(ContainerRecord container, MountPoint point) {
         return switch (point.getType()) {
             case "tmpfs" -> null;

@@ -144,7 +144,7 @@ public final class VolumeStaging {
         }
     }
 
-    /** Quickly sets aside the directories of all operations but these; returns whether there is trash to empty. */
+    /** Renames the directories of all other operations to trash; returns whether there is trash to delete. */
     public boolean retain(Set<String> ids) throws IOException {
         boolean trash = false;
         for (Path each : list()) {
@@ -167,7 +167,7 @@ public final class VolumeStaging {
                 .isBefore(Instant.now());
     }
 
-    /** Deletes what {@link #retain} has set aside. */
+    /** Deletes the directories that {@link #retain} has renamed to trash. */
     public synchronized void emptyTrash() throws IOException {
         for (Path each : list()) {
             if (String.valueOf(each.getFileName()).startsWith(TRASH)) {

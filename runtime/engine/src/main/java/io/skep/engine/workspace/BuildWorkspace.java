@@ -69,10 +69,10 @@ public final class BuildWorkspace implements AutoCloseable {
     private volatile boolean addedToCache;
 
     /**
-     * Begins a build.
+     * Creates a workspace.
      *
-     * @param folder for its files, which need room
-     * @param mounts where trees are mounted
+     * @param folder parent of the build's directory, which may need much disk space
+     * @param mounts directory for mount points
      */
     public BuildWorkspace(
             ContainerContext parts,
@@ -102,7 +102,7 @@ public final class BuildWorkspace implements AutoCloseable {
         return "build " + folder;
     }
 
-    /** Takes away what builds of an engine that was killed have left. */
+    /** Cleans up after the builds of a killed engine. */
     public static void removeStale(Path folder, Path mounts, Containers containers, ImageStore store)
             throws IOException, InterruptedException {
         for (Container each : containers.all()) {
@@ -114,12 +114,12 @@ public final class BuildWorkspace implements AutoCloseable {
                 }
             }
         }
-        // After the containers: the runtime of one with secrets has its state there.
+        // Only after removing the containers: for a step with secrets, these mounts hold the runtime's state.
         MountedRoot.unmountStale(mounts);
         if (Files.isDirectory(folder)) {
             try (DirectoryStream<Path> builds = Files.newDirectoryStream(folder)) {
                 for (Path build : builds) {
-                    // At once: an idle containerd may not collect again for long.
+                    // Collect synchronously, because an idle containerd may not run garbage collection for a long time.
                     store.lease(purpose(build)).releaseAll(purpose(build), true);
                 }
             }
@@ -140,7 +140,7 @@ public final class BuildWorkspace implements AutoCloseable {
             diffIds = List.copyOf(diffIds);
         }
 
-        /** Returns what stands for exactly these files; empty for none. */
+        /** Returns the chain ID that identifies this tree; empty if it has no layers. */
         public String chainId() {
             return LayerStore.chainId(diffIds);
         }
@@ -184,7 +184,7 @@ public final class BuildWorkspace implements AutoCloseable {
         stepLayers.clampTimestamps(latest);
     }
 
-    /** Returns a folder of the build's own, which ends with it. */
+    /** Returns the build's private directory, which is deleted on close. */
     public Path directory() {
         return directory;
     }
@@ -194,12 +194,12 @@ public final class BuildWorkspace implements AutoCloseable {
         return directory.resolve("a" + socketCount.incrementAndGet());
     }
 
-    /** Opens a connection to fetch something; nothing was sent on it yet. */
+    /** Creates an unconnected HTTP connection for a download. */
     public HttpURLConnection connect(URI uri) throws IOException {
         return images.distribution().connect(uri);
     }
 
-    /** Returns the files of an image that is here. */
+    /** Returns the tree of a local image. */
     public Tree tree(BuildImages.Components image) {
         return bases.computeIfAbsent(image.manifestDigest(), manifest -> {
             lease.addContent(manifest);
@@ -210,7 +210,7 @@ public final class BuildWorkspace implements AutoCloseable {
         });
     }
 
-    /** Keeps files that another build has made, also when that one ends. */
+    /** Protects another build's tree from garbage collection after that build finishes. */
     public void retain(Tree tree) {
         tree.layers().forEach(layer -> lease.addContent(layer.digest()));
         if (!tree.diffIds().isEmpty()) {
@@ -218,14 +218,14 @@ public final class BuildWorkspace implements AutoCloseable {
         }
     }
 
-    /** Mounts files for reading; the caller closes it. */
+    /** Mounts a tree read-only. The caller must close it. */
     public MountedRoot open(Tree tree) throws IOException {
         String key = "read-" + UUID.randomUUID();
-        // The lease ends with the build, and this with it.
+        // The view is removed with the build's lease.
         return MountedRoot.of(mounts, context.layers().view(key, tree.chainId(), lease.interceptor()), true);
     }
 
-    /** Mounts a folder so that what is written there is thrown away; the caller closes it. */
+    /** Mounts an overlay on a directory so that writes are discarded. The caller must close it. */
     public MountedRoot mountScratchOverlay(Path below) throws IOException {
         Path over = Files.createTempDirectory(directory, "cover");
         Mount overlay = Mount.newBuilder()
@@ -238,7 +238,7 @@ public final class BuildWorkspace implements AutoCloseable {
         return MountedRoot.of(mounts, List.of(overlay), false);
     }
 
-    /** Mounts an empty file system in memory, for what must not get to a disk; the caller closes it. */
+    /** Mounts an empty tmpfs, for data that must not reach the disk. The caller must close it. */
     public MountedRoot mountTmpfs() throws IOException {
         Mount memory = Mount.newBuilder()
                 .setType("tmpfs")
@@ -250,11 +250,11 @@ public final class BuildWorkspace implements AutoCloseable {
 
     /** The sharing mode of a cache mount that another step is using. */
     public enum Sharing {
-        /** Both use it. */
+        /** Both steps use the directory. */
         SHARED,
-        /** It gets another folder. */
+        /** The later step gets another directory. */
         PRIVATE,
-        /** It waits. */
+        /** The later step waits. */
         LOCKED
     }
 
@@ -272,9 +272,9 @@ public final class BuildWorkspace implements AutoCloseable {
     }
 
     /**
-     * Returns a folder that is kept from build to build; the caller closes it.
+     * Acquires a cache mount directory. The caller must close it.
      *
-     * @param isFresh whether this build wants nothing of earlier ones
+     * @param isFresh whether to ignore content from earlier builds
      */
     public CacheDirectory cacheDirectory(CacheRequest request, boolean isFresh)
             throws IOException, InterruptedException {
@@ -283,10 +283,10 @@ public final class BuildWorkspace implements AutoCloseable {
     }
 
     /**
-     * Returns a folder that is kept from build to build and begins with files; the caller closes it.
+     * Acquires a cache mount directory that is initialized from a tree. The caller must close it.
      *
-     * @param isFresh whether this build wants nothing of earlier ones
-     * @param path of the folder within the tree that it begins with
+     * @param isFresh whether to ignore content from earlier builds
+     * @param path the directory in the tree that provides the initial content
      */
     public CacheDirectory cacheDirectory(CacheRequest request, boolean isFresh, Tree tree, String path)
             throws IOException, InterruptedException {
@@ -310,17 +310,16 @@ public final class BuildWorkspace implements AutoCloseable {
     }
 
     /**
-     * Returns a folder with the copy of a client's folder that an earlier build had, or an empty one; whoever asks
-     * closes it.
+     * Acquires an earlier build's copy of a client's source directory, or an empty one. The caller must close it.
      *
-     * @param shown what the folder is to the user
-     * @param id of the copy; it is this build's alone
+     * @param shown the display name
+     * @param id identifies the copy, which this build holds exclusively
      */
     public LocalSourceCopy localSourceCopy(String shown, String id) throws IOException, InterruptedException {
         return cacheDirectories.acquireCopy(shown, id);
     }
 
-    /** Returns the files as they are after a change, which becomes a layer. */
+    /** Applies a file operation as a new layer, and returns the resulting tree. */
     public Tree change(Tree on, LayerUse use, FileOperation change) throws IOException, InterruptedException {
         return stepLayers.change(on, use, change);
     }
@@ -333,11 +332,11 @@ public final class BuildWorkspace implements AutoCloseable {
     public record RunResult(int exitCode, Tree tree) {}
 
     /**
-     * Runs a program.
+     * Runs a command in a container.
      *
-     * @param request all that there is to say of it: nothing is taken from an image
-     * @param secrets further variables, which are in no record
-     * @param listener hears what it writes
+     * @param request the complete configuration; nothing is inherited from an image
+     * @param secrets additional environment variables that are never persisted
+     * @param listener receives the output
      */
     public RunResult run(
             Tree on, LayerUse use, CreateContainer request, List<String> secrets, ProcessOutput.Listener listener)
@@ -351,11 +350,11 @@ public final class BuildWorkspace implements AutoCloseable {
     }
 
     /**
-     * Finds the layer that the same step made before.
+     * Looks up the cached layer of a step.
      *
-     * @param key digest of all that the step depends on
-     * @param on the files before it
-     * @param description of the step, for users
+     * @param key digest of all inputs of the step
+     * @param on the tree before the step
+     * @param description of the step, for display
      */
     public Optional<CachedLayer> findCached(String key, Tree on, LayerUse use, String description)
             throws IOException, InterruptedException {
@@ -373,9 +372,9 @@ public final class BuildWorkspace implements AutoCloseable {
     }
 
     /**
-     * Puts a layer of an image that is elsewhere upon files.
+     * Fetches a layer of a remote image and applies it to a tree.
      *
-     * @param diffId its digest without compression
+     * @param diffId digest of the uncompressed layer
      */
     public Tree fetch(RemoteImage from, ContentDescriptor layer, String diffId, Tree on)
             throws IOException, InterruptedException {
@@ -384,10 +383,10 @@ public final class BuildWorkspace implements AutoCloseable {
     }
 
     /**
-     * Puts a layer upon files that comes from elsewhere, unless it is here.
+     * Applies a layer to a tree, fetching its blob if needed.
      *
-     * @param from opens what it is read from
-     * @param diffId its digest without compression
+     * @param from opens the blob
+     * @param diffId digest of the uncompressed layer
      */
     public Tree fetch(Supplier<InputStream> from, ContentDescriptor layer, String diffId, Tree on)
             throws IOException, InterruptedException {
@@ -406,17 +405,16 @@ public final class BuildWorkspace implements AutoCloseable {
         return tree;
     }
 
-    /** Keeps the topmost layer of a tree for builds to come. */
+    /** Caches the top layer of a tree for later builds. */
     public void addToCache(String key, Tree tree, String created, String description) {
         cache.put(key, tree, created, description);
         addedToCache = true;
     }
 
     /**
-     * Makes an image.
+     * Stores an image and returns its id.
      *
-     * @param names of the image; none for one that is known by its id
-     * @return its id
+     * @param names empty for a dangling image
      */
     public String storeImage(NewImage image, List<String> names) throws InterruptedException {
         return images.builds().create(image, names, lease);
@@ -429,12 +427,12 @@ public final class BuildWorkspace implements AutoCloseable {
 
     @Override
     public void close() {
-        // A build that was given up must be cleared away as well, and its thread would be stopped at each step of that.
+        // Clear the interrupt of a cancelled build, which would abort each cleanup step.
         boolean interrupted = Thread.interrupted();
         try {
             stepContainers.awaitRemovals();
             cache.release(lease);
-            // First, as on a full disk containerd needs the room to end the lease.
+            // Delete first: on a full disk, containerd needs the space to release the lease.
             delete();
             if (addedToCache) {
                 cache.shrink(cacheDirectories.bytesLeft());

@@ -41,16 +41,16 @@ public final class CacheDirectories {
     private final InstantSource clock;
     private final long bytesMax;
 
-    /** How much room all took when that was looked at last. */
+    /** Total size of all directories at the last measurement. */
     private long bytes;
 
-    /** How many programs use a folder now. */
+    /** The number of current users of each directory. */
     private final Map<String, Integer> users = new HashMap<>();
 
-    /** How large each folder was after its last use, so that a build measures only its own. */
+    /** The size of each directory after its last use, so that a build measures only those it used. */
     private final Map<Path, Long> sizes = new HashMap<>();
 
-    /** What is in the copies, by the folders of their files. */
+    /** The state of each local source copy, by path. */
     private final Map<Path, LocalSourceCopy.State> states = new ConcurrentHashMap<>();
 
     public CacheDirectories(Path root, InstantSource clock, long bytesMax) {
@@ -59,7 +59,7 @@ public final class CacheDirectories {
         this.clock = clock;
     }
 
-    /** Takes away what an engine that was killed was making or deleting. */
+    /** Removes the directories that a killed engine was creating or deleting. */
     public void removeIncomplete() throws IOException {
         for (Path each : list()) {
             if (name(each).startsWith(UNFINISHED)) {
@@ -77,17 +77,17 @@ public final class CacheDirectories {
         try (DirectoryStream<Path> each = Files.newDirectoryStream(root)) {
             each.forEach(found::add);
         } catch (NoSuchFileException e) {
-            // No build has asked for one yet.
+            // No build has used a cache directory yet.
         }
         return found;
     }
 
     /**
-     * Returns a folder for a program; the caller closes it.
+     * Acquires a cache mount directory. The caller must close it.
      *
-     * @param id by which it is found again
-     * @param isFresh whether it must be new; one of that name that nobody uses is forgotten
-     * @param initializer what is done to a new one
+     * @param id the cache key
+     * @param isFresh whether it must be new; an unused directory with this id is deleted
+     * @param initializer populates a new directory
      */
     BuildWorkspace.CacheDirectory acquire(
             String id, BuildWorkspace.CacheRequest request, boolean isFresh, Initializer initializer)
@@ -101,11 +101,7 @@ public final class CacheDirectories {
         void fill(Path directory) throws IOException;
     }
 
-    /**
-     * Returns the copy of a client's folder for one build.
-     *
-     * @param displayName what the folder is to the user
-     */
+    /** Acquires the copy of a client's source directory for the exclusive use of one build. */
     LocalSourceCopy acquireCopy(String displayName, String id) throws IOException, InterruptedException {
         BuildWorkspace.CacheRequest request =
                 new BuildWorkspace.CacheRequest(displayName, BuildWorkspace.Sharing.PRIVATE, 0755, 0, 0);
@@ -207,11 +203,7 @@ public final class CacheDirectories {
         }
     }
 
-    /**
-     * Forgets folders that no program uses now.
-     *
-     * @return those that are forgotten
-     */
+    /** Deletes the matching directories that are not in use, and returns their records. */
     public synchronized List<CacheRecord> prune(Predicate<CacheRecord> unwanted) {
         List<CacheRecord> forgotten = new ArrayList<>();
         for (CacheRecord each : all()) {
@@ -238,12 +230,12 @@ public final class CacheDirectories {
         return size;
     }
 
-    /** Returns how much room is left for layers. */
+    /** Returns how much of the size limit is left for cached layers. */
     synchronized long bytesLeft() {
         return Math.max(0, bytesMax - bytes);
     }
 
-    /** Returns what is kept, what was not used for longest first. */
+    /** Lists the cache directories, least recently used first. */
     public synchronized List<CacheRecord> all() {
         List<CacheRecord> all = new ArrayList<>();
         try {

@@ -45,12 +45,12 @@ public final class LayerCache {
     private final InstantSource clock;
 
     /**
-     * The entries that each running build stands on. Its lease takes one over only if that goes, which saves two writes
-     * to disk for each step.
+     * The entries that each running build uses. An entry is added to the build's lease only if it is evicted, which
+     * saves two disk writes per step.
      */
     private final Map<Lease, Map<String, Tree>> borrowed = new HashMap<>();
 
-    /** The labels of the entries that were used last: containerd reads all leases to find one. */
+    /** Caches the labels of recently used entries, because containerd scans all leases to find one. */
     private final LinkedHashMap<String, Map<String, String>> recent = new LinkedHashMap<>(16, 0.75f, true);
 
     /** When a build last used each entry, since this engine started. */
@@ -67,10 +67,10 @@ public final class LayerCache {
     }
 
     /**
-     * Returns the files after a step, if they are still there.
+     * Returns the cached result of a step.
      *
-     * @param on the files before it
-     * @param lease keeps them until {@link #release}
+     * @param on the tree before the step
+     * @param lease protects the result until {@link #release}
      */
     synchronized Optional<CachedLayer> find(String key, Tree on, Lease lease) {
         Map<String, String> labels = labels(id(key));
@@ -90,7 +90,7 @@ public final class LayerCache {
                 : Optional.empty();
     }
 
-    /** Returns what an entry says, which is nothing if there is none. */
+    /** Returns an entry's labels; empty if it does not exist. */
     private Map<String, String> labels(String id) {
         Map<String, String> known = recent.get(id);
         if (known != null) {
@@ -112,7 +112,7 @@ public final class LayerCache {
         }
     }
 
-    /** Keeps the topmost layer of a tree as what a step made. */
+    /** Caches the top layer of a tree as the result of a step. */
     synchronized void put(String key, Tree tree, String created, String description) {
         ContentDescriptor layer = tree.layers().getLast();
         CreateRequest request = CreateRequest.newBuilder()
@@ -152,7 +152,7 @@ public final class LayerCache {
                         .build());
     }
 
-    /** Says that a build needs nothing any more. */
+    /** Releases the entries that a build has used. */
     synchronized void release(Lease lease) {
         borrowed.remove(lease);
     }
@@ -171,7 +171,7 @@ public final class LayerCache {
                 containerd.leases().delete(DeleteRequest.newBuilder().setId(id).build()));
     }
 
-    /** Forgets the oldest of too many, or too large ones. */
+    /** Evicts the oldest entries until the count and size limits are met. */
     void shrink(long bytesMax) {
         List<CacheRecord> all = all();
         long bytes = all.stream().mapToLong(CacheRecord::sizeBytes).sum();
@@ -186,7 +186,7 @@ public final class LayerCache {
         }
     }
 
-    /** Forgets layers, and returns them. */
+    /** Evicts and returns the matching entries. */
     public List<CacheRecord> evict(Predicate<CacheRecord> unwanted) {
         List<CacheRecord> old = all().stream().filter(unwanted).toList();
         old.forEach(each -> evict(PREFIX + each.id()));
@@ -198,7 +198,7 @@ public final class LayerCache {
         return used.getOrDefault(PREFIX + entry.id(), entry.created());
     }
 
-    /** Returns what is kept, the oldest first. */
+    /** Lists the entries, oldest first. */
     public List<CacheRecord> all() {
         return containerd.leases().list(ListRequest.getDefaultInstance()).getLeasesList().stream()
                 .filter(each -> each.getId().startsWith(PREFIX))

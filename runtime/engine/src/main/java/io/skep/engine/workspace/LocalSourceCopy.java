@@ -11,9 +11,9 @@ public interface LocalSourceCopy extends BuildWorkspace.CacheDirectory {
      */
     record State(String version, int fileCount, long sizeBytes) {}
 
-    /** Returns how the last build left it; nothing after a transfer that broke off, or a start of the engine. */
+    /** Returns the state after the last build; empty after an interrupted transfer or an engine restart. */
     Optional<State> previousState();
 
-    /** Says what is in it now. */
+    /** Records the state after a complete transfer. */
     void recordState(State state);
 }

@@ -40,7 +40,7 @@ final class StepContainers {
     private static final List<String> ALWAYS_MOUNTED = List.of("/etc/hosts", "/etc/resolv.conf");
     private static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** An interrupt would break off a change to a container, and then each call that takes it back. */
+    /** Uses separate threads, because an interrupt would abort both a container operation and its rollback. */
     private static final Executor UNINTERRUPTED =
             change -> Thread.ofVirtual().name("build-container").start(change);
 
@@ -50,7 +50,7 @@ final class StepContainers {
     private final String build;
     private final Queue<CompletableFuture<Void>> removals = new ConcurrentLinkedQueue<>();
 
-    /** @param build what they are labelled with */
+    /** @param build the value of the containers' build label */
     StepContainers(ContainerContext parts, Containers containers, StepLayers made, String build) {
         this.context = parts;
         this.containers = containers;
@@ -104,7 +104,7 @@ final class StepContainers {
                     return container;
                 });
                 int code = exit.get();
-                // Something that it left behind may hold its output open.
+                // A leftover child process may hold the output open.
                 var _ = outputClosed.await(OUTPUT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 return code == 0
                         ? new RunResult(0, stepLayers.commitContainer(on, use, container.id(), snapshot, mountPoints))
@@ -120,7 +120,7 @@ final class StepContainers {
                 throw new IOException(String.valueOf(e.getMessage()), e);
             }
         } finally {
-            // The kernel takes its time over a network; the next step need not wait for that.
+            // Network teardown is slow in the kernel, and the next step need not wait for it.
             boolean hasEnded = container.firstExit().isDone();
             CompletableFuture<Void> removal = CompletableFuture.runAsync(() -> remove(container), UNINTERRUPTED);
             removals.add(removal);
@@ -130,7 +130,7 @@ final class StepContainers {
         }
     }
 
-    /** Makes a change to its end; an interrupt that comes meanwhile stays set. */
+    /** Runs an operation to completion, preserving the thread's interrupt status. */
     private static Container uninterruptibly(Supplier<Container> change) {
         try {
             return CompletableFuture.supplyAsync(change, UNINTERRUPTED).join();
@@ -151,7 +151,7 @@ final class StepContainers {
         removals.forEach(CompletableFuture::join);
     }
 
-    /** Returns the places of mounts that are not there, and will be made; each before the folder it is in. */
+    /** Returns the mount points and parent directories that the runtime will create, deepest first. */
     private static List<String> missing(List<Mount> snapshot, HostConfig host) throws IOException {
         List<String> targets = new ArrayList<>(ALWAYS_MOUNTED);
         targets.addAll(host.getTmpfsMap().keySet());

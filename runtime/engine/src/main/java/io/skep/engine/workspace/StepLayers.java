@@ -118,9 +118,9 @@ final class StepLayers {
     }
 
     /**
-     * Takes what a container has written, which is of no use afterwards.
+     * Commits a container's writable snapshot as a layer. The container is unusable afterwards.
      *
-     * @param places that were made to mount something over, and are taken away again if they are empty
+     * @param places mount points created for the step; they are removed if empty
      */
     Tree commitContainer(Tree on, LayerUse use, String containerId, List<Mount> snapshot, List<String> places)
             throws IOException, InterruptedException {

@@ -28,15 +28,15 @@ final class UpperDirectory {
     private final Path directory;
     private final Mount mount;
 
-    /** @param mounts by which the file system was made */
+    /** @param mounts the snapshot's mounts */
     UpperDirectory(List<Mount> mounts) {
         mount = mounts.getFirst();
         directory = LayerStore.upperDirectory(mount);
     }
 
     /**
-     * Returns the folder if it says all that has changed, and no more. It does not without an overlay, nor where the
-     * kernel notes renamed folders or new owners by pointing below.
+     * Returns the directory if it contains exactly the layer's changes. That requires overlayfs without redirect_dir
+     * and metacopy, which record renames and owner changes as references to lower layers.
      */
     Optional<Path> asLayer() {
         boolean plain = mount.getType().equals("overlay")
@@ -53,13 +53,13 @@ final class UpperDirectory {
         }
     }
 
-    /** Removes files and folders that are empty; what is not there is passed over. */
+    /** Removes those of the paths that are empty files or directories, ignoring missing ones. */
     void removeEmpty(List<String> paths) throws IOException {
         try (ConfinedRoot root = ConfinedRoot.of(directory)) {
             for (String path : paths) {
                 try (ConfinedRoot.Entry place = root.entry(path, false)) {
                     Path file = place.path();
-                    // A program may have put a link into the way, which leads to what is its own.
+                    // The step may have replaced a parent with a symlink to its own files.
                     Path parent = ConfinedRoot.path(place.directoryFd()).toRealPath();
                     if (!parent.equals(directory.resolve(path).getParent()) || !isEmpty(file)) {
                         continue;
@@ -68,7 +68,7 @@ final class UpperDirectory {
                     Files.delete(file);
                     LinuxFiles.setModified(parent, modified);
                 } catch (NoSuchFileException | NotDirectoryException e) {
-                    // The program removed it itself.
+                    // The step has removed it.
                 }
             }
         }
@@ -85,7 +85,7 @@ final class UpperDirectory {
         }
     }
 
-    /** Makes nothing younger than this. */
+    /** Clamps all modification times to {@code latest}. */
     void clampTimestamps(Instant latest) throws IOException {
         Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override

@@ -241,7 +241,7 @@ final class ContainerExitTest {
         Container job = engine.containers().create("job", TestEngine.createRequest(removed, "sleep", "1000"), "");
         job.start();
         engine.crash();
-        // The machine is off: nobody deals with this end.
+        // Simulates a power loss: no engine handles this exit.
         Files.writeString(
                 Path.of("/proc", Integer.toString(job.record().getState().getPid()), "oom_score_adj"), "0");
         new ProcessBuilder(
@@ -301,7 +301,7 @@ final class ContainerExitTest {
     @Test
     void containerWithUnhandledExitCanBePausedAndRead() throws Exception {
         HostConfig host = HostConfig.newBuilder().setPidMode("host").build();
-        // What outlives the first process holds the output open, which puts the end off.
+        // A process that outlives init holds the output open, which delays exit handling.
         Container container = engine.containers()
                 .create("", TestEngine.createRequest(host, "sh", "-c", "echo made > /x; sleep 1000 & echo up"), "");
         container.start();
@@ -325,7 +325,7 @@ final class ContainerExitTest {
         assertThat(quota(container)).isIn("-1", "max");
     }
 
-    /** Reads the limit where the kernel has it, in the first or the second version of control groups. */
+    /** Reads the CPU quota from cgroup v1 or v2. */
     private static String quota(Container container) throws IOException {
         Path groups = Path.of("/sys/fs/cgroup");
         for (Path file : List.of(

@@ -64,7 +64,7 @@ final class ContainerFilesTest {
                         directory -> assertThat(directory).isEmptyDirectory());
     }
 
-    /** Returns the entries of an archive: their content, or what they are. */
+    /** Maps each archive entry to its content, or to a description of its type. */
     private static Map<String, String> entries(byte[] archive) throws IOException {
         Map<String, String> all = new TreeMap<>();
         try (TarArchiveInputStream tar = new TarArchiveInputStream(new ByteArrayInputStream(archive))) {
@@ -97,7 +97,7 @@ final class ContainerFilesTest {
         return said;
     }
 
-    /** Returns the names in a folder, without what the way to a text would lose. */
+    /** Lists a directory, decoding names losslessly. */
     private static List<String> names(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
             return files.map(file -> FileNames.decode(file.getFileName()))
@@ -276,7 +276,7 @@ final class ContainerFilesTest {
             assertThatThrownBy(() -> write(
                             container, "/tmp", new Tar().file("../../x", "y").bytes()))
                     .hasMessageContaining("entry name contains \"..\"");
-            // A link in the archive itself, and then a file through it.
+            // The archive creates a symlink and then writes a file through it.
             byte[] sly =
                     new Tar().link("in", outside.toString()).file("in/x", "y").bytes();
             assertThatThrownBy(() -> write(container, "/tmp", sly)).hasMessageContaining("a dangling symbolic link");

@@ -124,7 +124,7 @@ final class ContainersTest {
                         "");
         polite.start();
         TestEngine.awaitLine(polite, "up");
-        // These stop counting only after the grace period.
+        // Exhaust the cleanup permits, which expire only after the grace period.
         for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
             var _ = engine.instance.context.cleanups().acquire();
         }
@@ -348,7 +348,7 @@ final class ContainersTest {
         int pid = speaks.record().getState().getPid();
         TestEngine.awaitLine(speaks, "3");
         engine.crash();
-        // No engine is there when this one ends; its shim keeps how.
+        // This container exits while no engine runs; its shim retains the exit status.
         Path process =
                 Path.of("/proc", Integer.toString(ends.record().getState().getPid()));
         while (Files.exists(process)) {
@@ -402,7 +402,7 @@ final class ContainersTest {
         CompletableFuture<Void> started = CompletableFuture.runAsync(() -> {
             try {
                 while (!engine.events.take().action().equals("start")) {
-                    // What came before.
+                    // Skip earlier events.
                 }
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);

@@ -323,7 +323,7 @@ final class ExecsTest {
         exec.start(0, 0);
         engine.restart();
         container = engine.containers().require(container.id());
-        // More than a pipe holds: it gets to its end only when somebody reads.
+        // The output exceeds the pipe capacity, so the process exits only if the pipe is drained.
         out(command("sh", "-c", "touch /go; while [ ! -e /done ]; do sleep 0.02; done; touch /end"));
         Path process = Path.of("/proc", Integer.toString(exec.inspect().getPid()));
         while (Files.exists(process)) {

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("privileged")
 final class HostConfigTest {
-    /** Honoured by the engine itself; the tests here and in the other classes of this room show it. */
+    /** Honoured by the engine itself, as the tests of this module show. */
     private static final Set<String> HONOURED = Set.of(
             "Binds",
             "LogConfig",
@@ -104,14 +104,14 @@ final class HostConfigTest {
             "PidsLimit",
             "Ulimits");
 
-    /** Honoured or refused by the networks, whose port is handed the whole configuration. */
+    /** Honoured or rejected by {@code Networking}, which receives the whole configuration. */
     private static final Set<String> OF_NETWORKS = Set.of(
             "NetworkMode", "PortBindings", "Dns", "DnsOptions", "DnsSearch", "ExtraHosts", "Links", "PublishAllPorts");
 
     /** The client writes this file itself. */
     private static final Set<String> OF_CLIENTS = Set.of("ContainerIDFile");
 
-    /** Refused everywhere, or where control groups are of version 2. */
+    /** Rejected on all hosts, or on those with cgroup v2. */
     private static final Map<String, Consumer<HostConfig.Builder>> REFUSED = Map.ofEntries(
             Map.entry("Cgroup", host -> host.setCgroup("container:x")),
             Map.entry("StorageOpt", host -> host.putStorageOpt("size", "1G")),
@@ -237,7 +237,7 @@ final class HostConfigTest {
         }
     }
 
-    /** With files such as control groups have. */
+    /** Uses a fake cgroup file system. */
     @Test
     void discardsUnsupportedLimitWithWarning(@TempDir Path root) throws Exception {
         Files.createDirectories(root.resolve("cpu"));
@@ -430,7 +430,7 @@ final class HostConfigTest {
                 .containsExactly("321", "4321", "50", "60", "1");
     }
 
-    /** By files such as a kernel with AppArmor has. */
+    /** Uses fake AppArmor kernel files. */
     @Test
     void loadsOrRejectsAppArmorProfile(@TempDir Path directory) throws Exception {
         Path enabled = directory.resolve("enabled");
@@ -468,7 +468,7 @@ final class HostConfigTest {
                 .contains("\nprofile skep-default flags=", "signal (send,receive) peer=\"crun//&skep-default\",");
     }
 
-    /** As the runtime is told it, since few machines have both versions of control groups. */
+    /** Checks the OCI spec, since few hosts have both cgroup versions. */
     @Test
     void hidesHostCgroupsWhereSupported() {
         for (boolean unified : List.of(true, false)) {
@@ -577,7 +577,7 @@ final class HostConfigTest {
     @Test
     void prefersCrunWhereItWorks() throws Exception {
         Path trial = engine.fixture.directory.resolve("trial");
-        // In the place of crun, which may not work on the machine of this test.
+        // Substitutes for crun, which may not work on the test host.
         for (String program : List.of("runc", "false")) {
             Runtimes installed = Runtimes.of(Map.of("runc", "runc", "crun", program), "", any -> true);
             assertThat(installed.preferringCrun(trial, "/skep-test").defaultName())

@@ -185,7 +185,7 @@ final class PipesTest {
                 read.completeExceptionally(e);
             }
         });
-        // The reader's open returns when a writer is there, so a first writer lets it in.
+        // The reader's open blocks until there is a writer, so open a temporary one.
         try (FileOutputStream first = new FileOutputStream(pipe.toFile())) {
             open.await();
             try (Pipes.PipeWriter writing = pipes.write(pipe, Duration.ZERO)) {

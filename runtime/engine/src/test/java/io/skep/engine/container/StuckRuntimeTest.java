@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 @Tag("privileged")
 final class StuckRuntimeTest {
-    /** In the command lines of what hangs. */
+    /** Marks the command lines of hanging processes. */
     private static final String HANGING = "1234567";
 
     private TestEngine engine;
@@ -55,7 +55,7 @@ final class StuckRuntimeTest {
         engine.restart();
     }
 
-    /** Returns a runtime that does something else, or more, for one command. */
+    /** Returns a runc wrapper that replaces or extends one subcommand. */
     private String script(String command, String instead) throws IOException {
         Path file = Files.createTempFile(engine.fixture.directory, "runtime", "");
         Files.writeString(file, """
@@ -120,7 +120,7 @@ final class StuckRuntimeTest {
         try {
             return new String(Files.readAllBytes(Path.of("/proc", pid, "cmdline")), StandardCharsets.UTF_8);
         } catch (IOException e) {
-            // It has just ended.
+            // The process has just exited.
             return "";
         }
     }

@@ -74,7 +74,7 @@ public final class TestEngine implements AutoCloseable {
     private final @Nullable NetworkingFactory networkingFactory;
     private final AtomicReference<@Nullable CompletableFuture<Void>> hangingDetach = new AtomicReference<>();
     final AtomicInteger failingDetaches = new AtomicInteger();
-    /** What the next life of the engine runs containers with. */
+    /** The runtimes of the next engine instance. */
     Runtimes runtimes = new Runtimes(Map.of("runc", "runc", "crun", "crun"), "runc", Runtimes.CALL_TIMEOUT);
 
     /** The host as the next engine finds it. */
@@ -151,7 +151,7 @@ public final class TestEngine implements AutoCloseable {
             listeners.publish(event);
         }
 
-        /** Goes away without a word, as a killed process does; threads end with their pipes. */
+        /** Stops without cleanup, like a killed process. Threads exit when their pipes close. */
         @Override
         public void close() {
             pipes.close();
@@ -190,7 +190,7 @@ public final class TestEngine implements AutoCloseable {
                 throws IOException;
     }
 
-    /** @param imageConfig what the image says of its containers */
+    /** @param imageConfig the image's default container configuration */
     TestEngine(Config imageConfig) throws Exception {
         this(imageConfig, null);
     }
@@ -255,19 +255,19 @@ public final class TestEngine implements AutoCloseable {
         return instance.execs;
     }
 
-    /** Lets an engine without networks hang for ever the next time that a container leaves them; tells when it does. */
+    /** Makes the next network detach hang forever, in an engine without networks. Completes when it is reached. */
     CompletableFuture<Void> hangAtNextDetach() {
         CompletableFuture<Void> reached = new CompletableFuture<>();
         hangingDetach.set(reached);
         return reached;
     }
 
-    /** Kills the engine, so to speak. */
+    /** Simulates killing the engine. */
     void crash() {
         instance.close();
     }
 
-    /** Starts the next engine on the same folders. */
+    /** Starts a new engine on the same directories. */
     void recover() throws Exception {
         instance = new Instance();
         instance.containers.recover();
@@ -295,7 +295,7 @@ public final class TestEngine implements AutoCloseable {
         return createRequest(HostConfig.getDefaultInstance(), command);
     }
 
-    /** Runs a container to its end and returns the lines it wrote. */
+    /** Runs a container until it exits, and returns its output lines. */
     List<String> run(CreateContainer asked) throws Exception {
         Container container = instance.containers.create("", asked, "");
         try {
@@ -308,7 +308,7 @@ public final class TestEngine implements AutoCloseable {
         }
     }
 
-    /** Makes and starts a container that runs for ever. */
+    /** Starts a container that runs indefinitely. */
     Container startSleeper(HostConfig host) {
         Container container = instance.containers.create("", createRequest(host, "sleep", "100000"), "");
         container.start();
@@ -333,7 +333,7 @@ public final class TestEngine implements AutoCloseable {
         container.log().read(FOLLOW, lines -> !texts(lines).contains(wanted));
     }
 
-    /** Takes events until one is as wanted. */
+    /** Consumes events until one matches. */
     public EngineEvent awaitEvent(Predicate<EngineEvent> wanted) throws InterruptedException {
         while (true) {
             EngineEvent event = events.poll(60, TimeUnit.SECONDS);

@@ -62,7 +62,7 @@ final class VolumesTest {
         assertThat(mountsHere()).isEmpty();
     }
 
-    /** Returns what is mounted under the engine's folder but for what containerd mounts itself. */
+    /** Returns the mounts under the engine's directory, except containerd's own. */
     private List<String> mountsHere() throws IOException {
         List<String> all = new ArrayList<>();
         for (HostMounts.MountInfo each : HostMounts.all()) {
@@ -412,7 +412,7 @@ final class VolumesTest {
                         named("ab").toBuilder().setDriver("rexray").build()))
                 .hasMessageStartingWith(
                         "error looking up volume plugin rexray: plugin \"rexray\" not found: Skep does not support managed plugins");
-        // What a refused container made before it was refused goes with it.
+        // Volumes created for a rejected container are removed again.
         assertThatThrownBy(() -> run(
                         HostConfig.newBuilder()
                                 .addMounts(Mount.newBuilder().setType("volume").setTarget("/v"))

@@ -28,7 +28,7 @@ class PaxInputTest {
     private static final int BLOCK_BYTES = 512;
     private static final int KIND_AT = 156;
 
-    /** An extended header with this record, and a file that it is about. */
+    /** Returns an archive with one file whose extended header has this record. */
     private static byte[] archive(String key, String value) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (TarArchiveOutputStream tar = new TarArchiveOutputStream(out)) {
@@ -112,7 +112,7 @@ class PaxInputTest {
                 });
     }
 
-    /** Makes the sum of a header right again, as it is the first that is looked at. */
+    /** Recomputes a header's checksum, which the parser checks first. */
     private static void seal(byte[] archive, int header) {
         if (header == BLOCK_BYTES) {
             return;

@@ -6,7 +6,10 @@ import io.skep.linux.OpenFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Syncs a few changes one by one, so as not to wait for other programs' writes, and many with their file system. */
+/**
+ * Syncs a few changes individually, to avoid waiting for other processes' writes. For many changes, it syncs the whole
+ * file system.
+ */
 final class Durability {
     private static final int SYNCS_MAX = 32;
 
@@ -17,14 +20,14 @@ final class Durability {
         this.fileSystem = fileSystem;
     }
 
-    /** Covers the entries of a directory. */
+    /** Ensures that a directory's entries are durable after {@link #finish}. */
     void sync(OpenDirectory directory) throws IOException {
         if (++changes <= SYNCS_MAX) {
             directory.sync();
         }
     }
 
-    /** Covers the content of a file. */
+    /** Ensures that a file's content is durable after {@link #finish}. */
     void sync(OpenDirectory directory, String name) throws IOException {
         if (++changes <= SYNCS_MAX) {
             try (OpenFile file = directory.openFile(name, false)) {

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files that a mount asks for.
+ * The version of the shipped files that a mount requests.
  *
- * @param seed fills an empty volume, and is written over its files for each higher overwrite counter
+ * @param seed populates an empty volume, and overwrites its files whenever the overwrite counter increases
  */
 public record ShippedVersion(String tree, @Nullable String seed, long overwrite) {
     /** Returns the version that a mount's volume labels name, or null. */

@@ -29,7 +29,7 @@ public final class ShippedVolume {
     private static final String INDEX = "index-";
     private static final String STAGING = "staging-";
 
-    /** The downloads of versions that were never applied, such as those of failed deploys. */
+    /** Limits the retained downloads of versions that were never applied, such as those of failed deploys. */
     private static final int STAGED_VERSIONS_MAX = 4;
 
     private static final ContainerUser ROOT = new ContainerUser(0, 0, List.of(), "/");
@@ -39,9 +39,9 @@ public final class ShippedVolume {
     private final FileTreeSource source;
     private final String stack;
 
-    /** How a container's version is kept from the running containers that have another. */
+    /** How a container's version is isolated from running containers that use another version. */
     public enum Isolation {
-        /** There are none: the volume itself is updated. */
+        /** No such container is running, so the volume itself is updated. */
         NONE,
         /** New files are added to the volume, as a long-running task must share all directories. */
         CHANGED_FILES,
@@ -72,7 +72,7 @@ public final class ShippedVolume {
         return stateDirectory(data).resolve(INDEX + tree);
     }
 
-    /** Returns the index that a volume got last, if this node has it. */
+    /** Returns the index that was last applied to a volume, if this node has it. */
     static @Nullable Path appliedIndex(Path data, @Nullable AppliedVersion applied) {
         Path index = applied == null ? null : indexFile(data, applied.tree());
         return index != null && Files.exists(index) ? index : null;
@@ -242,7 +242,7 @@ public final class ShippedVolume {
                 try {
                     stage(seed, null, overwrite).install(user, installer);
                 } catch (EngineException e) {
-                    // A volume that was filled once may be empty by right, and its seed may be lost since.
+                    // A volume that was populated once may be legitimately empty, and its seed may no longer exist.
                     if (e.kind() != EngineException.Kind.NOT_FOUND
                             || overwrite
                             || applied.tree().equals(AppliedVersion.NO_TREE)) {
@@ -281,8 +281,8 @@ public final class ShippedVolume {
     }
 
     /**
-     * Passes the shipped files from the user who got them to another who has to write to them, unless the application
-     * has chosen an owner itself or the first user is still writing.
+     * Transfers ownership of the shipped files to a user who needs to write to them, unless the application has changed
+     * the owner or the previous owner is still writing.
      */
     private static AppliedVersion giveToWriter(VolumeFiles files, AppliedVersion applied, Consumer consumer)
             throws IOException {

@@ -24,7 +24,7 @@ final class TreeComparison implements Closeable {
         NEW,
         /** It was shipped before, and the application has deleted it. */
         DELETED,
-        /** The volume has it as another version shipped it. */
+        /** The volume has an unmodified file from another version. */
         OUTDATED,
         /** The volume has other content, which was not shipped. */
         CHANGED,
@@ -54,7 +54,7 @@ final class TreeComparison implements Closeable {
      * Starts a comparison.
      *
      * @param previous the index that was applied last, if this node has it
-     * @param readsAll whether to read the files that are marked as the entry, too
+     * @param readsAll whether to read a file even if its mark matches the entry
      */
     TreeComparison(VolumeFiles files, @Nullable Path previous, boolean readsAll) throws IOException {
         this.files = files;

@@ -38,7 +38,7 @@ final class TreeUpdate {
     private final Path staging;
     private final boolean overwrite;
 
-    /** Takes a staged file. */
+    /** Installs a staged file. */
     @FunctionalInterface
     interface Installer {
         void install(OpenDirectory staging, String name, Difference difference) throws IOException;
@@ -94,7 +94,7 @@ final class TreeUpdate {
         };
     }
 
-    /** A file that equals the shipped one, such as an imported one, follows later versions. */
+    /** Marks a file that equals the shipped one, such as an imported file, so that later versions update it. */
     private void adopt(Difference difference) throws IOException {
         FileMark mark = FileMark.of(difference.entry());
         OpenDirectory parent = files.find(VolumeFiles.parent(difference.entry().path()));
@@ -193,9 +193,9 @@ final class TreeUpdate {
     }
 
     /**
-     * Gives the staged files their owners and modes, and passes them on.
+     * Sets the owners and modes of the staged files, and passes them to the installer.
      *
-     * @param user gets the new files whose directory belongs to root
+     * @param user owner of the new files in directories that belong to root
      */
     void install(ContainerUser user, Installer installer) throws IOException {
         try (OpenDirectory directory = OpenDirectory.of(staging)) {

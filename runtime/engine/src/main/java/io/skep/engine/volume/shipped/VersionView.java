@@ -44,7 +44,7 @@ public final class VersionView {
         return directory.resolve("files");
     }
 
-    /** Has hard links to the files that the view began with, to tell what the container has replaced or deleted. */
+    /** Holds hard links to the view's initial files, to detect which the container has replaced or deleted. */
     Path original() {
         return directory.resolve("original");
     }
@@ -96,8 +96,8 @@ public final class VersionView {
     }
 
     /**
-     * Moves what the container, which no longer runs, has written in the view to the volume, and deletes the view. It
-     * can be repeated after a crash.
+     * Merges the stopped container's writes from the view into the volume, and deletes the view. Safe to repeat after a
+     * crash.
      */
     public void close() throws IOException {
         if (!exists()) {
@@ -172,7 +172,7 @@ public final class VersionView {
             }
         }
 
-        /** Otherwise a second merge would take a file that the first has moved for a deleted one. */
+        /** Drops the original link, so that a repeated merge does not mistake a moved file for a deleted one. */
         private void forget(String path) throws IOException {
             OpenDirectory parent = original.find(VolumeFiles.parent(path));
             if (parent != null) {

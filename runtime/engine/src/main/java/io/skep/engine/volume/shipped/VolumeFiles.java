@@ -33,7 +33,7 @@ final class VolumeFiles implements Closeable {
         return directory.isEmpty() ? name : directory + "/" + name;
     }
 
-    /** Returns whether a path is a directory or lies in it. */
+    /** Returns whether {@code path} equals {@code directory} or is below it. */
     static boolean isWithin(String path, String directory) {
         return directory.isEmpty()
                 || (path.startsWith(directory)

@@ -60,7 +60,7 @@ final class Attestations {
                 lease);
     }
 
-    /** Returns what is stored below an index beside its images: attestations, their blobs, and nested indexes. */
+    /** Returns an index's stored content other than images: attestations, their blobs, and nested indexes. */
     static List<ContentDescriptor> storedBlobs(ImageStore store, ContentDescriptor target) {
         List<ContentDescriptor> found = new ArrayList<>();
         collect(store, target, 0, found);

@@ -80,11 +80,11 @@ final class BlobDownloader {
     }
 
     /**
-     * Fetches a content that is not there.
+     * Downloads a blob unless it is already stored.
      *
+     * @param labels stored with the blob, such as its references to other blobs
      * @param progress receives the number of bytes downloaded so far
-     * @param labels of a content that refers to others
-     * @return whether it was fetched, not found
+     * @return true if it was downloaded, false if it already existed
      */
     boolean fetch(
             BlobSource from,
@@ -117,7 +117,7 @@ final class BlobDownloader {
         }
     }
 
-    /** Says as Docker does that a transfer will be begun again. */
+    /** Returns Docker's progress message for a retry. */
     static String retryMessage(Duration pause) {
         return "Retrying in " + Math.max(1, pause.toSeconds()) + " second" + (pause.toSeconds() > 1 ? "s" : "");
     }
@@ -165,7 +165,7 @@ final class BlobDownloader {
                         lease.interceptor());
                 return;
             } catch (RegistryException e) {
-                // The registry client has made its own attempts.
+                // The registry client has already retried.
                 throw e;
             } catch (IOException e) {
                 if (Thread.interrupted()) {

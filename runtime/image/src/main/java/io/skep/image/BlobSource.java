@@ -6,7 +6,7 @@ import java.io.IOException;
 /** A source from which the blobs of an image are downloaded. */
 @FunctionalInterface
 interface BlobSource {
-    /** Begins to read a content. */
+    /** Opens a blob for reading at an offset. */
     Repository.Download download(String digest, long offset) throws IOException, InterruptedException;
 
     /** Reports a digest mismatch. Returns whether a retry would use another source. */

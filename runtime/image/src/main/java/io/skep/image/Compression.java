@@ -36,7 +36,7 @@ public enum Compression {
         return startsWith(beginning, 0xfd, '7', 'z', 'X', 'Z', 0) ? XZ : NONE;
     }
 
-    /** pzstd starts with one. The low four bits of the magic number are free. */
+    /** pzstd output starts with a skippable frame. The low four bits of its magic number vary. */
     private static boolean isSkippableZstdFrame(byte[] bytes) {
         return bytes.length > 0 && startsWith(bytes, 0x50 | (bytes[0] & 0x0f), 0x2a, 0x4d, 0x18);
     }
@@ -53,7 +53,7 @@ public enum Compression {
         return true;
     }
 
-    /** Returns the bytes without compression. */
+    /** Detects the compression format and returns a decompressing stream. */
     public static InputStream decompress(InputStream in) throws IOException {
         BufferedInputStream buffered = new BufferedInputStream(in, BUFFER_BYTES);
         buffered.mark(MAGIC_BYTES);

@@ -54,7 +54,7 @@ final class ImageArchives {
     private static final int LINKS_MAX = 8;
     private static final int INDEX_DEPTH_MAX = 3;
 
-    /** Marks an entry of index.json that is a signature or the like of another entry, and no image. */
+    /** Marks an index.json entry as a referrer, such as a signature, rather than an image. */
     private static final String REFERRER_ANNOTATION = "io.containerd.manifest.subject";
 
     private static final String SHA256 = "sha256:";
@@ -74,7 +74,7 @@ final class ImageArchives {
      */
     record Selection(ResolvedImage found, List<Reference> names, ContentDescriptor target, List<Variant> variants) {}
 
-    /** Finds what is to be written; a repository without tag stands for all its tags. */
+    /** Resolves the images to save. A repository without a tag selects all its tags. */
     List<Selection> select(List<String> names, List<String> platforms) {
         Map<String, Selection> byTarget = new LinkedHashMap<>();
         for (String name : names) {
@@ -122,7 +122,7 @@ final class ImageArchives {
         for (String platform : platforms) {
             variants.add(ImageStore.forPlatform(found, requestedName, platform));
         }
-        // One of several is written as itself: an index that promises more than is there would be refused elsewhere.
+        // A single platform of several is saved without the index, because other readers reject an incomplete index.
         ContentDescriptor target = keepsIndex(found, variants.size(), platforms.isEmpty())
                 ? found.target()
                 : variants.iterator().next().manifest();
@@ -146,7 +146,6 @@ final class ImageArchives {
         return found.target().digest().equals(found.variant().manifest().digest());
     }
 
-    /** Writes an archive. */
     void save(List<Selection> images, OutputStream out) throws IOException {
         OciLayoutWriter layout = new OciLayoutWriter(store.contents(), out);
         for (Selection image : images) {
@@ -167,8 +166,8 @@ final class ImageArchives {
     /**
      * Writes an archive of one image.
      *
-     * @param target its manifest, or its index
-     * @param lists whether readers that do not know the OCI layout find it, too
+     * @param target its manifest or index
+     * @param lists whether to add {@code manifest.json} for readers without OCI layout support
      */
     void export(ContentDescriptor target, List<Reference> names, boolean lists, OutputStream out) throws IOException {
         List<Variant> variants = store.variants(target);
@@ -193,7 +192,7 @@ final class ImageArchives {
         final Map<String, String> links = new HashMap<>();
         final Map<String, byte[]> small = new HashMap<>();
 
-        /** Returns what a path stands for, through links. */
+        /** Returns the blob at a path, following links. */
         Optional<ContentStore.StoredBlob> resolve(String path) {
             String at = path;
             for (int i = 0; i < LINKS_MAX; i++) {
@@ -220,9 +219,9 @@ final class ImageArchives {
     }
 
     /**
-     * Reads an archive.
+     * Loads an archive.
      *
-     * @return the names of what was loaded, or ids of what has none
+     * @return the names of the loaded images, or the ids of unnamed ones
      */
     List<String> load(InputStream in, List<String> platforms, Consumer<ImageProgress> progress)
             throws InterruptedException {
@@ -307,7 +306,7 @@ final class ImageArchives {
         return name.substring(from);
     }
 
-    /** Returns where a link in the folder of a file leads. */
+    /** Resolves a link target relative to the link's directory. */
     private static String resolveLink(String name, String target) {
         List<String> parts = new ArrayList<>(List.of(name.split("/", -1)));
         parts.removeLast();
@@ -351,10 +350,10 @@ final class ImageArchives {
     }
 
     /**
-     * Takes in an image that is among the contents, from the inside out.
+     * Imports a manifest or index whose blobs are in the content store, children first.
      *
-     * @param configurations gets those of the images that were taken
-     * @return whether it was taken
+     * @param configurations collects the configurations of the imported images
+     * @return whether it was imported
      */
     private boolean ingest(
             ContentDescriptor target,
@@ -392,7 +391,7 @@ final class ImageArchives {
                 manifest.children().forEach(each -> taken.add(each.digest()));
             }
         }
-        // A manifest that was left out must not be kept: its layers are not.
+        // Do not reference a skipped manifest, because its layers are not retained.
         store.store(
                 target, bytes, ImageStore.gcLabels(document.children(), each -> taken.contains(each.digest())), lease);
         return true;
@@ -448,7 +447,7 @@ final class ImageArchives {
         String name = image.annotations().getOrDefault(OciLayoutWriter.NAME_ANNOTATION, "");
         if (name.isEmpty()) {
             String tag = image.annotations().getOrDefault(OciLayoutWriter.TAG_ANNOTATION, "");
-            // A bare tag names nothing; a whole name, as some tools write there, does.
+            // A bare tag is not an image name, but some tools write a full reference here.
             name = tag.contains("/") || tag.contains(":") ? tag : "";
         }
         if (!name.isEmpty()) {
@@ -478,7 +477,7 @@ final class ImageArchives {
         }
     }
 
-    /** Writes the names, or a dangling one when there is none. */
+    /** Tags a loaded image, or stores it as dangling if it has no names. */
     private List<String> name(
             ContentDescriptor target,
             List<ContentDescriptor> configurations,
@@ -501,7 +500,7 @@ final class ImageArchives {
         return loaded;
     }
 
-    /** Takes in what Docker wrote before it knew the OCI layout. */
+    /** Loads Docker's legacy archive format, which predates the OCI layout. */
     private List<String> loadLegacy(ArchiveEntries content, Lease lease, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
         List<String> loaded = new ArrayList<>();
@@ -553,9 +552,9 @@ final class ImageArchives {
     }
 
     /**
-     * Makes an image of a configuration and its layers, which are in the content store; returns its id.
+     * Creates an image from a configuration and stored layers, and returns its id.
      *
-     * @param name or none for a dangling image
+     * @param name empty for a dangling image
      */
     String create(NewImage image, Optional<Reference> name, Lease lease) throws IOException, InterruptedException {
         ImageDocument.Manifest manifest = image.manifest();
@@ -570,7 +569,7 @@ final class ImageArchives {
         return manifest.config().digest();
     }
 
-    /** Makes an image of an archive of files; returns its id. */
+    /** Creates an image from a file system archive, and returns its id. */
     String importFiles(InputStream in, Optional<Reference> name, String platform, List<String> changes, String message)
             throws InterruptedException {
         OciPlatform runsOn = platform.isEmpty() ? OciPlatform.host() : ImageStore.platform(platform);

@@ -24,9 +24,9 @@ final class ImageChanges {
     private ImageChanges() {}
 
     /**
-     * Returns the configuration that instructions make, as a tree.
+     * Converts instructions to an image configuration, as a JSON tree.
      *
-     * @throws EngineException INVALID when one of them is not understood
+     * @throws EngineException INVALID if an instruction is malformed or unsupported
      */
     static Map<String, Object> apply(List<String> changes) {
         ImageChanges made = new ImageChanges();
@@ -119,7 +119,7 @@ final class ImageChanges {
         }
     }
 
-    /** Reads {@code key=value} several times, or {@code key value} once. */
+    /** Parses {@code key=value} pairs, or a single {@code key value}. */
     private static Map<String, String> pairs(String instruction, String rest) {
         Map<String, String> pairs = new LinkedHashMap<>();
         List<String> words = words(rest);
@@ -145,7 +145,7 @@ final class ImageChanges {
         return pairs;
     }
 
-    /** Splits at blanks that are not in quotes, and takes the quotes away. */
+    /** Splits at unquoted whitespace and removes the quotes. */
     private static List<String> words(String text) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();

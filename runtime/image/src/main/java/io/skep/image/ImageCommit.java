@@ -38,7 +38,7 @@ final class ImageCommit {
         this.archives = archives;
     }
 
-    /** Makes the image and returns its id; nothing in the container should write meanwhile. */
+    /** Creates the image and returns its id. The container should not write meanwhile. */
     String commit(ContainerRecord container, Options options, String created) throws InterruptedException {
         Map<String, Object> config = config(options.config(), ImageChanges.apply(options.changes()));
         Variant base = store.find(container.getImageId()).variant();
@@ -92,7 +92,7 @@ final class ImageCommit {
         }
     }
 
-    /** Returns what containers of the image do: what this one does, with the changes. */
+    /** Returns the new image's configuration: the container's, with the changes applied. */
     private static Map<String, Object> config(Config config, Map<String, Object> changes) {
         Map<String, Object> tree = new LinkedHashMap<>();
         put(tree, "User", config.getUser());
@@ -114,7 +114,7 @@ final class ImageCommit {
         }
         changes.forEach((name, value) -> tree.merge(name, value, ImageCommit::merged));
         if (changes.containsKey("Entrypoint") && !changes.containsKey("Cmd")) {
-            // The old arguments were for the old program.
+            // The old Cmd held arguments for the old entrypoint.
             tree.remove("Cmd");
         }
         if (changes.get("Env") instanceof List<?> changed) {
@@ -127,7 +127,7 @@ final class ImageCommit {
         return tree;
     }
 
-    /** Maps grow by a change; everything else is replaced. */
+    /** Merges maps, and replaces all other values. */
     private static Object merged(Object before, Object change) {
         if (before instanceof Map<?, ?> one && change instanceof Map<?, ?> other) {
             Map<Object, Object> both = new LinkedHashMap<>(one);

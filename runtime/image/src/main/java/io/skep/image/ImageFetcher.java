@@ -39,10 +39,10 @@ import org.slf4j.LoggerFactory;
 final class ImageFetcher implements BlobSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ImageFetcher.class);
 
-    /** From then on the registry is asked alone. */
+    /** After this many failed peer downloads of a blob, only the registry is used. */
     private static final int FAILURES_MAX = 2;
 
-    /** How long a registry is waited for before an image named by its digest is taken from other nodes. */
+    /** How long to wait for the registry before an image pinned by digest is fetched from peers. */
     private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(3);
 
     private final Reference name;
@@ -53,10 +53,10 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
     private final ImageStore store;
     private final RecentManifests recent;
 
-    /** How often nodes began to send a content. */
+    /** The number of peer downloads started, by digest. */
     private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
 
-    /** Whether the image needs the credentials; empty while neither the registry nor a node has said so. */
+    /** Whether the image requires credentials; empty until the registry or a peer has responded. */
     private volatile Optional<Boolean> isPrivate = Optional.empty();
 
     /**
@@ -98,7 +98,9 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
         return labels;
     }
 
-    /** Records on a stored content whether it needs credentials, as that may have changed since it was fetched. */
+    /**
+     * Updates a stored blob's access label, because the image may have become private or public since it was fetched.
+     */
     void recordAccess(String digest) {
         if (isPrivate.isPresent()
                 && store.contents()
@@ -109,7 +111,7 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
         }
     }
 
-    /** Fetches the manifest or index that the name stands for. */
+    /** Resolves the name to its manifest or index. */
     RawManifest resolve() throws IOException, InterruptedException {
         return remember(name.digest().isEmpty() ? byTag(name.tag()) : byDigest(name.digest()));
     }
@@ -124,7 +126,7 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
         return document;
     }
 
-    /** Returns a manifest that the registry has confirmed or an index lists: a stored one will do. */
+    /** Returns a manifest that the registry has confirmed or an index lists, preferring a local copy. */
     private RawManifest localOrFetch(Head head) throws IOException, InterruptedException {
         Optional<RawManifest> here = recent.find(name, head.digest()).map(RecentManifests.CachedManifest::document);
         if (here.isEmpty()) {
@@ -146,7 +148,7 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
                     LOG.info("image: failed to fetch manifest {} from another node: {}", head.digest(), e.getMessage());
                 }
             }
-            // Before others have their turn.
+            // Cache it before closing the response releases the waiting peers.
             return remember(fromRegistry(head.digest()));
         }
     }
@@ -157,7 +159,9 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
         return document;
     }
 
-    /** Finds out whether an image that the registry has granted is private: users log in for public images too. */
+    /**
+     * Checks whether an accessible image is private. Credentials do not prove it: users log in for public images too.
+     */
     private void checkAccess(String digest) throws InterruptedException {
         if (isPrivate.isPresent()) {
             return;
@@ -213,9 +217,9 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
     }
 
     /**
-     * Takes a manifest from another node after the registry has failed, unless it denied access.
+     * Fetches a manifest from a peer after the registry has failed, unless it denied access.
      *
-     * @param digest empty for what the tag stands for
+     * @param digest empty to resolve the tag
      */
     private RawManifest fallBackToPeers(IOException failure, String digest) throws IOException, InterruptedException {
         if (failure instanceof RegistryException refused

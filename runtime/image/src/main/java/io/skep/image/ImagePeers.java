@@ -9,11 +9,11 @@ import java.util.Optional;
 /** Fetches manifests and blobs from other nodes of the cluster. */
 @FunctionalInterface
 public interface ImagePeers {
-    /** Of an engine that is alone. */
+    /** For an engine without peers. */
     ImagePeers NONE = image -> (content, offset, fingerprint) -> Optional.empty();
 
     /**
-     * Begins to ask for one image; nothing is sent yet.
+     * Creates a lookup for one image without sending a request.
      *
      * @param image as the user wrote it
      */
@@ -23,11 +23,11 @@ public interface ImagePeers {
     @FunctionalInterface
     interface Lookup extends AutoCloseable {
         /**
-         * Asks for a part.
+         * Requests a blob or manifest.
          *
-         * @param digest of the part, or empty for what the name of the image stands for
-         * @param offset of the first byte that is wanted
-         * @param fingerprint of the credentials of the pull; empty for none
+         * @param digest empty to resolve the image name
+         * @param offset of the first byte to read
+         * @param fingerprint of the pull's credentials; empty for none
          * @return empty if no peer can be queried
          */
         Optional<Response> read(String digest, long offset, String fingerprint) throws InterruptedException;
@@ -46,13 +46,13 @@ public interface ImagePeers {
 
         ContentDescriptor content();
 
-        /** Returns when the image got its name there. */
+        /** Returns when the image was tagged on the peer. */
         Instant taggedAt();
 
-        /** Whether it was fetched with the credentials of this pull, and must not be passed on without them. */
+        /** Whether the blob was fetched with this pull's credentials, and must not be served without them. */
         boolean isPrivate();
 
-        /** Whether it is a worker's image for a manager, which must not replace one that the manager has. */
+        /** Whether a worker serves this image to a manager. It must not replace the manager's own image. */
         boolean isFallback();
 
         InputStream in();

@@ -46,7 +46,7 @@ final class ImagePull {
     private static final int SHORT_ID_LENGTH = 12;
     private static final int INDEX_DEPTH_MAX = 3;
 
-    /** More pulls than this are rare enough for two of different names to wait for each other. */
+    /** Lock stripes. Concurrent pulls are few enough that different names may share a lock. */
     private static final int LOCKS = 64;
 
     private final ImageStore store;
@@ -73,11 +73,11 @@ final class ImagePull {
     }
 
     /**
-     * Brings an image.
+     * Pulls an image.
      *
      * @param requestedName the name as the user wrote it
-     * @param platform the one wanted, or empty for that of this host
-     * @return whether something was new
+     * @param platform empty for the host's
+     * @return false if the image was already up to date
      */
     boolean pull(
             Reference name,
@@ -112,7 +112,7 @@ final class ImagePull {
         }
     }
 
-    /** Returns an image as other nodes and its registry have it; nothing is asked yet. */
+    /** Creates a fetcher that uses peers and the registry. Sends no request. */
     private ImageFetcher fetcher(
             Reference name, RegistryCredentials credentials, boolean insecure, ImagePeers.Lookup others) {
         return new ImageFetcher(
@@ -124,7 +124,7 @@ final class ImagePull {
                 recent);
     }
 
-    /** Returns an image as its registry alone has it; nothing is asked yet. */
+    /** Creates a fetcher that uses only the registry. Sends no request. */
     ImageFetcher registryFetcher(Reference name, RegistryCredentials credentials) {
         return fetcher(name, credentials, false, ImagePeers.NONE.lookup(name.canonical()));
     }
@@ -164,7 +164,7 @@ final class ImagePull {
         return changed;
     }
 
-    /** Finds out what the name stands for on the platform. */
+    /** Resolves the name to the manifest for a platform. */
     private Plan plan(ImageFetcher repository, Reference name, String platform)
             throws IOException, InterruptedException {
         boolean any = platform.isEmpty();
@@ -197,7 +197,7 @@ final class ImagePull {
         Optional<ContentDescriptor> best = images.stream()
                 .filter(each -> distance(each, wanted, emulate) != OciPlatform.UNUSABLE)
                 .min(Comparator.comparingInt(each -> distance(each, wanted, emulate)));
-        // An index of one image need not say what it is for.
+        // An index with a single image may omit the platform.
         return best.isEmpty()
                         && images.size() == 1
                         && images.getFirst().platform().isEmpty()
@@ -252,11 +252,11 @@ final class ImagePull {
             } catch (ExecutionException e) {
                 throw unwrap(e);
             } finally {
-                // Whatever is still under way is not wanted any more.
+                // Cancel any work still in progress.
                 executor.shutdownNow();
             }
         }
-        // From the inside out: what is there has all its parts.
+        // Store children first, so that a stored manifest always has its blobs.
         String image = plan.documents().getLast().descriptor().digest();
         for (RawManifest document : plan.documents().reversed()) {
             ImageDocument read = document.parse();

@@ -90,7 +90,7 @@ final class ImagePush {
         progress.accept(new ImageProgress.Pushed(name.version(), target.digest(), target.size()));
     }
 
-    /** Sends a manifest or an index that needs no name here. */
+    /** Pushes a manifest or index that need not be tagged locally. */
     void publish(Reference name, ContentDescriptor target, RegistryCredentials credentials, boolean insecure)
             throws IOException, InterruptedException {
         Payload cargo =
@@ -98,7 +98,7 @@ final class ImagePush {
         send(registries.forPush(name, credentials, insecure), name.version(), cargo, progress -> {});
     }
 
-    /** Returns all that a manifest or an index is made of; nothing if some of it is not here. */
+    /** Collects everything that a manifest or index references; empty if anything is missing locally. */
     private Optional<Payload> payload(ContentDescriptor target) {
         Payload cargo = new Payload(target, new LinkedHashSet<>(), new LinkedHashSet<>(), new ArrayList<>());
         return Optional.of(cargo).filter(_ -> add(target, 0, cargo));
@@ -207,7 +207,7 @@ final class ImagePush {
         recordSource(store, repository.name(), layer);
     }
 
-    /** Returns another repository of the same registry that the content came from or went to. */
+    /** Returns another repository in the same registry from which the blob can be mounted, or an empty string. */
     private String mountSource(Reference name, ContentDescriptor layer) {
         String known = store.contents()
                 .info(layer.digest())
@@ -216,17 +216,17 @@ final class ImagePush {
         return known.equals(name.path()) ? "" : known;
     }
 
-    /** Whether a content came from a repository or went there. */
+    /** Whether a blob was pulled from or pushed to a repository. */
     static boolean belongsTo(Info content, Reference name) {
         return name.path().equals(content.getLabelsMap().get(SOURCE_LABEL + name.domain()));
     }
 
-    /** Returns the label of a content that comes from a repository. */
+    /** Returns the label that records a blob's source repository. */
     static Map<String, String> sourceLabel(Reference name) {
         return Map.of(SOURCE_LABEL + name.domain(), name.path());
     }
 
-    /** Notes which repository has a content, so that its registry need not be sent it again. */
+    /** Records that a repository has a blob, so that later pushes to its registry can mount it. */
     static void recordSource(ImageStore store, Reference name, ContentDescriptor layer) {
         store.contents().label(layer.digest(), sourceLabel(name));
     }

@@ -16,10 +16,10 @@ public interface ImageSource {
     record Image(String id, String manifestDigest, Config config, String chainId, String platform) {}
 
     /**
-     * Finds an image and unpacks it, if that was not done yet.
+     * Finds an image and unpacks it if needed.
      *
-     * @param reference a name, a digest, an id or the beginning of one
-     * @param platform the one wanted, or empty for that of this host
+     * @param reference a name, digest, id or id prefix
+     * @param platform empty for the host's
      * @throws EngineException NOT_FOUND, with Docker's error message, if it does not exist
      */
     Image require(String reference, String platform);

@@ -74,7 +74,7 @@ public final class ImageStore implements ImageSource {
     private final OciPlatform host = OciPlatform.host();
     private final ReentrantLock changes = new ReentrantLock();
 
-    /** Read from contents, which never change. */
+    /** These caches need no invalidation, because content is immutable. */
     private final Map<String, ImageDocument> documents = cache();
 
     private final Map<String, ImageConfig> configs = cache();
@@ -210,7 +210,6 @@ public final class ImageStore implements ImageSource {
         return Lease.create(containerd, purpose, clock.instant());
     }
 
-    /** Returns all names. */
     List<NameRecord> names() {
         return containerd.images().list(ListImagesRequest.getDefaultInstance()).getImagesList().stream()
                 .map(ImageStore::named)
@@ -231,7 +230,7 @@ public final class ImageStore implements ImageSource {
                 Times.of(image.getUpdatedAt()));
     }
 
-    /** Lets a name stand for something; an image that loses its last name by that is kept as a dangling one. */
+    /** Points a name at a target. An image that thereby loses its last name becomes dangling. */
     void name(String name, ContentDescriptor target) {
         changes.lock();
         try {
@@ -264,7 +263,7 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Gives an image a dangling name if it has none but this one. */
+    /** Adds a dangling name to an image that is about to lose its only name. */
     private void keepAsDangling(NameRecord losing) {
         List<Variant> held = variants(losing.target());
         if (held.isEmpty()) {
@@ -279,7 +278,7 @@ public final class ImageStore implements ImageSource {
     }
 
     private boolean hasVariant(ContentDescriptor target, String id) {
-        // Asked of all images in turn; of most it is known without a call that they are others.
+        // Called for every image; the cache rules out most of them without a containerd call.
         if (documents.get(target.digest()) instanceof ImageDocument.Manifest known
                 && !known.config().digest().equals(id)) {
             return false;
@@ -327,9 +326,9 @@ public final class ImageStore implements ImageSource {
     }
 
     /**
-     * Takes names away.
+     * Removes names.
      *
-     * @param keep whether an image without a name is kept as a dangling one
+     * @param keep whether an image that loses its last name is retained as dangling
      */
     void removeNames(List<NameRecord> names, boolean keep) {
         changes.lock();
@@ -338,7 +337,7 @@ public final class ImageStore implements ImageSource {
                 if (keep) {
                     keepAsDangling(names.get(i));
                 }
-                // The last one waits until what is not needed any more is gone.
+                // The last deletion waits for garbage collection.
                 drop(names.get(i).name(), !keep && i == names.size() - 1);
             }
         } finally {
@@ -346,7 +345,9 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Lets an index give up manifests and their attestations, and deletes those that nothing else needs. */
+    /**
+     * Drops an index's references to manifests and their attestations, and deletes those that nothing else references.
+     */
     void removeManifests(ContentDescriptor index, List<String> manifests) {
         List<ContentDescriptor> entries =
                 document(index).map(ImageDocument::children).orElse(List.of());
@@ -368,7 +369,7 @@ public final class ImageStore implements ImageSource {
         var _ = Containerd.ignoreNotFound(() -> containerd.images().delete(request));
     }
 
-    /** Reads a manifest or an index that is there; nothing when it is not, or not as a whole. */
+    /** Reads a stored manifest or index; empty if it is missing or unreadable. */
     Optional<ImageDocument> document(ContentDescriptor content) {
         if (!contents.has(content.digest())) {
             return Optional.empty();
@@ -398,7 +399,7 @@ public final class ImageStore implements ImageSource {
             return Optional.of(new Repository.RawManifest(
                     ContentDescriptor.of(head.mediaType(), bytes), ByteString.copyFrom(bytes)));
         } catch (IOException e) {
-            // Collected at this moment, or a large blob that is no manifest.
+            // It was just garbage-collected, or is too large to be a manifest.
             LOG.debug("image: ignoring stored manifest {}: {}", head.digest(), e.getMessage());
             return Optional.empty();
         }
@@ -419,11 +420,11 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Returns the images behind a content that are there, the one that suits this host best first. */
+    /** Returns the stored platform variants of a target, the best match for this host first. */
     List<Variant> variants(ContentDescriptor target) {
         List<Variant> all = new ArrayList<>();
         collect(target, 0, all);
-        // The order is stable: among those that do not run here the index decides.
+        // The sort is stable, so variants that cannot run on this host stay in index order.
         all.sort(Comparator.comparingInt(each -> host.distance(each.config().platform(), true)));
         return all;
     }
@@ -453,7 +454,7 @@ public final class ImageStore implements ImageSource {
     /**
      * Finds an image.
      *
-     * @param reference a name, a digest, an id or the beginning of one
+     * @param reference a name, digest, id or id prefix
      * @throws EngineException NOT_FOUND, with Docker's error message, if it does not exist
      */
     ResolvedImage find(String reference) {
@@ -512,7 +513,7 @@ public final class ImageStore implements ImageSource {
     private Optional<NameRecord> findExact(Reference reference) {
         Optional<NameRecord> exact = name(reference.canonical());
         if (exact.isEmpty() && !reference.digest().isEmpty()) {
-            // An image that was loaded from a file has no name with a digest, but it may be the one that is meant.
+            // An image loaded from an archive has no digest reference, but may still match the digest.
             exact = names().stream()
                     .filter(each -> !each.isDangling()
                             && each.reference().repository().equals(reference.repository())
@@ -572,7 +573,7 @@ public final class ImageStore implements ImageSource {
         return result;
     }
 
-    /** Returns every image once, with what stands for it. */
+    /** Returns each image once, with all its names. */
     List<ResolvedImage> all() {
         List<NameRecord> names = names();
         Map<String, ResolvedImage> byId = new LinkedHashMap<>();
@@ -658,7 +659,10 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Lets the configuration of an image keep its topmost snapshot, which keeps those below it. */
+    /**
+     * Adds a garbage collection reference from an image's configuration to its top snapshot, which protects its
+     * parents.
+     */
     void referenceSnapshot(ContentDescriptor configuration, ImageConfig config) {
         if (!config.diffIds().isEmpty()) {
             contents.label(
@@ -667,13 +671,13 @@ public final class ImageStore implements ImageSource {
         }
     }
 
-    /** Stores a manifest or an index, whose parts are there as far as they ever will be. */
+    /** Stores a manifest or index. All children that are to be stored must exist already. */
     void store(ContentDescriptor content, byte[] bytes, ImageDocument document, Lease lease)
             throws IOException, InterruptedException {
         store(content, bytes, gcLabels(document.children(), _ -> true), lease);
     }
 
-    /** Returns the labels by which a content keeps some of its children. */
+    /** Returns the labels that protect the selected children from garbage collection. */
     static Map<String, String> gcLabels(List<ContentDescriptor> children, Predicate<ContentDescriptor> kept) {
         Map<String, String> labels = new LinkedHashMap<>();
         for (int i = 0; i < children.size(); i++) {
@@ -684,7 +688,7 @@ public final class ImageStore implements ImageSource {
         return labels;
     }
 
-    /** Stores a small content. */
+    /** Stores a small blob. */
     void store(ContentDescriptor content, byte[] bytes, Map<String, String> labels, Lease lease)
             throws IOException, InterruptedException {
         if (contents.has(content.digest())) {

@@ -36,7 +36,7 @@ final class LayerStaging implements AutoCloseable {
         this.lease = lease;
     }
 
-    /** Starts on the missing layers but the lowest, each when its download has finished. */
+    /** Schedules each missing layer except the lowest for extraction after its download. */
     void start(
             ExecutorService executor,
             List<ContentDescriptor> layers,

@@ -70,7 +70,7 @@ final class OciLayoutWriter {
         tar.closeArchiveEntry();
     }
 
-    /** Writes a content, unless it is there already. */
+    /** Writes a blob unless the archive already contains it. */
     void writeBlob(ContentDescriptor content) throws IOException {
         if (written.add(content.digest())) {
             beginFile(path(content.digest()), content.size());
@@ -79,7 +79,7 @@ final class OciLayoutWriter {
         }
     }
 
-    /** Writes all that an image for one platform is made of. */
+    /** Writes the manifest, configuration and layers of one platform. */
     void writeImage(ContentDescriptor target, ImageDocument.Manifest manifest, List<Reference> names)
             throws IOException {
         writeBlob(target);
@@ -95,7 +95,7 @@ final class OciLayoutWriter {
         lists.add(list);
     }
 
-    /** Lists an image, which is for one platform or for several. */
+    /** Adds a manifest or index to index.json. */
     void addIndexEntry(ContentDescriptor target, List<Reference> names) {
         if (names.isEmpty()) {
             index.add(target.toJson());
@@ -110,7 +110,7 @@ final class OciLayoutWriter {
         }
     }
 
-    /** @param withLists whether readers that do not know this layout find the images, too */
+    /** @param withLists whether to add {@code manifest.json} for readers without OCI layout support */
     void finish(boolean withLists) throws IOException {
         if (withLists) {
             writeJson("manifest.json", lists);

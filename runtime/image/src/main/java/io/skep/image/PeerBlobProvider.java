@@ -57,7 +57,7 @@ public final class PeerBlobProvider {
                         !each.isDangling() && each.reference().repository().equals(image.repository()));
     }
 
-    /** Whether anything of the repository of an image is here. */
+    /** Whether this node stores anything from an image's repository. */
     public boolean hasRepository(String image) {
         Reference name = reference(image);
         return named(name).findAny().isPresent()
@@ -65,9 +65,9 @@ public final class PeerBlobProvider {
     }
 
     /**
-     * Finds a part.
+     * Finds a blob or manifest.
      *
-     * @param digest empty for what the name stands for
+     * @param digest empty to resolve the image name
      */
     public Optional<Blob> find(String image, String digest) {
         Reference name = reference(image);

@@ -13,7 +13,7 @@ final class PrivateContent {
 
     private PrivateContent() {}
 
-    /** Returns the fingerprint of the credentials that a content needs, or the empty string if it needs none. */
+    /** Returns the fingerprint of the credentials that a blob requires, or an empty string. */
     static String fingerprint(Info content, Reference name) {
         return content.getLabelsOrDefault(LABEL + name.repository(), "");
     }

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * was pushed to, so knowing a digest gives no access to another repository's content.
  */
 public final class RegistryStore {
-    /** Stands for the cluster's registry where nodes ask each other for parts of images. */
+    /** The host name that denotes the cluster registry in blob requests between nodes. */
     public static final String HOST = "localhost";
 
     private static final String REPOSITORY_LABEL = "io.skep.registry/";
@@ -54,10 +54,10 @@ public final class RegistryStore {
     private final BlobDownloader transfers;
     private final InstantSource clock;
 
-    /** When each manifest came, by repository@digest; null until it is read from containerd. */
+    /** When each manifest was stored, by repository@digest; null until loaded from containerd. */
     private @Nullable Map<String, Instant> kept;
 
-    /** The manifests from before the start: a power cut may have taken some of their blobs. */
+    /** Manifests stored before this process started, which may have lost blobs in a power cut. */
     private final Set<String> unverified = new HashSet<>();
 
     private @Nullable Lease uploads;
@@ -70,7 +70,7 @@ public final class RegistryStore {
     /** The other nodes that replicate the registry. */
     @FunctionalInterface
     public interface Peers {
-        /** Begins to read a content of a repository, from an offset on. */
+        /** Opens a blob on another node. */
         InputStream open(BlobRequest part) throws IOException, InterruptedException;
     }
 
@@ -92,12 +92,11 @@ public final class RegistryStore {
         this.clock = clock;
     }
 
-    /** Takes note of who else keeps what is in the registry. */
     public void setPeers(Peers others) {
         peers = others;
     }
 
-    /** Whether an image that a node asks for is one of the cluster's registry. */
+    /** Whether an image reference points to the cluster registry. */
     static boolean isClusterRegistry(Reference image) {
         String domain = image.domain();
         String host = domain.indexOf(':') < 0 ? domain : domain.substring(0, domain.indexOf(':'));
@@ -135,12 +134,12 @@ public final class RegistryStore {
         return known;
     }
 
-    /** Returns what is kept: when each manifest came, by its name; the epoch stands for before the start. */
+    /** Returns when each manifest was stored, by repository@digest; the epoch if before this process started. */
     public synchronized Map<String, Instant> manifests() {
         return Map.copyOf(all());
     }
 
-    /** Whether anything of a repository is kept. */
+    /** Whether any manifest of a repository is stored. */
     synchronized boolean hasRepository(String repository) {
         return all().keySet().stream().anyMatch(key -> key.startsWith(repository + "@"));
     }
@@ -152,7 +151,6 @@ public final class RegistryStore {
         }
     }
 
-    /** Begins an upload. */
     public Upload startUpload(String repository) throws IOException, InterruptedException {
         Upload upload = new Upload(repository, UUID.randomUUID().toString());
         var _ = append(upload, 0, InputStream.nullInputStream());
@@ -170,15 +168,15 @@ public final class RegistryStore {
         return lease;
     }
 
-    /** Returns how much of an upload is there; nothing if it is unknown, finished or aborted. */
+    /** Returns the bytes uploaded so far; empty if the upload is unknown, finished or aborted. */
     public Optional<Long> uploadedBytes(Upload upload) {
         return contents.findUpload(upload.reference());
     }
 
     /**
-     * Takes in a part of an upload; one that breaks off is forgotten.
+     * Appends a chunk, and aborts the upload on failure.
      *
-     * @return where it ends
+     * @return the offset after the chunk
      */
     public long append(Upload upload, long offset, InputStream in) throws IOException, InterruptedException {
         try {
@@ -187,7 +185,7 @@ public final class RegistryStore {
             try {
                 abortUpload(upload);
             } catch (RuntimeException left) {
-                // Its lease ends within a day.
+                // The upload's lease expires within a day.
                 e.addSuppressed(left);
             }
             throw e;
@@ -199,16 +197,16 @@ public final class RegistryStore {
     }
 
     /**
-     * Ends an upload.
+     * Commits an upload as a blob.
      *
-     * @throws IOException when it is not what the digest says
+     * @throws IOException if the digest does not match
      */
     public void commitUpload(Upload upload, String digest) throws IOException, InterruptedException {
         contents.commit(upload.reference(), digest, uploadLease());
         contents.label(digest, Map.of(REPOSITORY_LABEL + upload.repository(), "1"));
     }
 
-    /** Lets a repository have what is in another one; returns whether it was there. */
+    /** Mounts a blob from another repository; returns false if that repository lacks it. */
     public boolean mount(String digest, String from, String repository) {
         if (size(from, digest).isEmpty()) {
             return false;
@@ -221,14 +219,14 @@ public final class RegistryStore {
         return true;
     }
 
-    /** Returns the size of a content, if it is here and in the repository. */
+    /** Returns the size of a blob, if it is stored locally and belongs to the repository. */
     public Optional<Long> size(String repository, String digest) {
         return contents.info(digest)
                 .filter(info -> info.getLabelsMap().containsKey(REPOSITORY_LABEL + repository))
                 .map(info -> info.getSize());
     }
 
-    /** Returns what a manifest calls itself; the empty string for what is none. */
+    /** Returns a manifest's media type, or an empty string if the digest is not a stored manifest. */
     String mediaType(String repository, String digest) {
         if (!manifests().containsKey(key(repository, digest))) {
             return "";
@@ -241,12 +239,12 @@ public final class RegistryStore {
         }
     }
 
-    /** Writes some bytes of a content that is here. */
+    /** Writes a range of a locally stored blob. */
     public void copy(String digest, long offset, long length, OutputStream out) throws IOException {
         contents.copyRange(digest, offset, length, out);
     }
 
-    /** Returns a manifest; one that is not here yet comes from another node. */
+    /** Returns a manifest, from another node if it is not stored locally. */
     public byte[] manifest(String repository, String digest) throws IOException, InterruptedException {
         return manifest(repository, digest, peers);
     }
@@ -264,22 +262,22 @@ public final class RegistryStore {
         }
     }
 
-    /** Begins to read a content that another node has. */
+    /** Opens a blob on another node. */
     public InputStream open(String repository, String digest, long offset) throws IOException, InterruptedException {
         return peers.open(new BlobRequest(repository, digest, offset));
     }
 
     /**
-     * Keeps a manifest whose parts are here.
+     * Stores a manifest.
      *
-     * @throws EngineException NOT_FOUND when one of them is not
+     * @throws EngineException NOT_FOUND if a blob or manifest that it references is missing
      */
     public StoredManifest putManifest(String repository, ArtifactManifest document, byte[] bytes)
             throws IOException, InterruptedException {
         return putManifest(repository, document, bytes, false);
     }
 
-    /** @param sparse whether an index is kept without its manifests */
+    /** @param sparse whether to store an index without its manifests */
     private StoredManifest putManifest(String repository, ArtifactManifest document, byte[] bytes, boolean sparse)
             throws IOException, InterruptedException {
         List<ContentDescriptor> manifests = sparse ? List.of() : document.manifests();
@@ -331,15 +329,15 @@ public final class RegistryStore {
     }
 
     /**
-     * Brings a manifest with all that it is made of from another node, unless it is here.
+     * Replicates a manifest and everything it references from another node, unless it is already stored.
      *
-     * @param sparse whether an index comes without its manifests
+     * @param sparse whether to fetch an index without its manifests
      */
     public void fetch(String repository, String digest, boolean sparse) throws IOException, InterruptedException {
         fetch(repository, digest, sparse, peers);
     }
 
-    /** Stores a manifest and its parts from any source, unless it is here. Digests are verified. */
+    /** Fetches a manifest and its blobs from any source, unless it is already stored. Verifies digests. */
     public void fetch(String repository, String digest, boolean sparse, Peers source)
             throws IOException, InterruptedException {
         if (manifests().containsKey(key(repository, digest)) && isComplete(repository, digest)) {
@@ -399,12 +397,12 @@ public final class RegistryStore {
         return complete;
     }
 
-    /** Returns a repository outside, as anybody may read it; nothing is asked yet. */
+    /** Returns an anonymous client for an upstream repository. Sends no request. */
     public Repository upstream(Reference name) {
         return registries.forPull(name, RegistryCredentials.NONE);
     }
 
-    /** Returns a manifest of a registry outside. It is resolved with HEAD, and fetched only if there is no copy. */
+    /** Resolves an upstream manifest with HEAD, and fetches it only if it is not cached. */
     public Repository.RawManifest resolve(String repository, Repository upstream, String reference)
             throws IOException, InterruptedException {
         Optional<Repository.RawManifest> copy = upstream.head(reference)
@@ -413,7 +411,7 @@ public final class RegistryStore {
         return copy.isPresent() ? copy.get() : upstream.getManifest(reference);
     }
 
-    /** Keeps a manifest of a registry outside with its layers, an index without its manifests. */
+    /** Caches an upstream manifest with its blobs, or an index without its manifests. */
     public StoredManifest cacheUpstream(String repository, Repository upstream, Repository.RawManifest manifest)
             throws IOException, InterruptedException {
         byte[] bytes = manifest.bytes().toByteArray();
@@ -431,7 +429,7 @@ public final class RegistryStore {
         }
     }
 
-    /** Keeps nothing but these manifests, and what came a moment ago. */
+    /** Deletes the manifests that are not in {@code names} and were stored before {@code cameBefore}. */
     public void retain(Set<String> names, Instant cameBefore) {
         List<String> gone = new ArrayList<>();
         synchronized (this) {

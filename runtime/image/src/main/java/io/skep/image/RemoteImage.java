@@ -23,7 +23,7 @@ public final class RemoteImage implements AutoCloseable {
         this.manifest = manifest;
     }
 
-    /** Reads the configuration, which is not kept. */
+    /** Reads the configuration without storing it. */
     public OciJson config() throws IOException, InterruptedException {
         String digest = manifest.config().digest();
         if (store.contents().has(digest)) {
@@ -40,9 +40,9 @@ public final class RemoteImage implements AutoCloseable {
     }
 
     /**
-     * Fetches a layer that is not here.
+     * Downloads a layer unless it is already stored.
      *
-     * @param lease keeps it
+     * @param lease protects it from garbage collection
      */
     public void fetch(ContentDescriptor layer, Lease lease) throws IOException, InterruptedException {
         var _ = transfers.fetch(image, layer, image.labels(), lease, at -> {}, text -> {});

@@ -35,7 +35,7 @@ final class CompressionTest {
         file = Files.write(directory.resolve("plain"), plain);
     }
 
-    /** From a pipe, the program does not know the size, and so declares the whole window. */
+    /** Reading from a pipe, zstd does not know the input size, and so declares the full window. */
     private byte[] compress(String command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder("sh", "-c", "cat \"$0\" | " + command, file.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)

@@ -18,10 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class FakeImagePeers implements ImagePeers {
     final Map<String, Blob> parts = new ConcurrentHashMap<>();
 
-    /** What was asked for and is nowhere, with a plus when the asking node began to fetch it and a minus at the end. */
+    /**
+     * Requests for blobs that no peer has: a plus when the requesting node starts to fetch one, a minus when it
+     * finishes.
+     */
     final List<String> turns = new CopyOnWriteArrayList<>();
 
-    /** Takes a part as another node would get it. */
+    /** Copies a blob as a peer would receive it. */
     void copyFrom(PeerBlobProvider from, String image, String digest) throws IOException {
         Blob part = from.find(image, digest).orElseThrow();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -29,7 +32,7 @@ final class FakeImagePeers implements ImagePeers {
         parts.put(digest, with(part, bytes.toByteArray()));
     }
 
-    /** Makes all nodes send something else. */
+    /** Makes all peers serve wrong bytes for a blob. */
     void corrupt(String digest) {
         parts.computeIfPresent(
                 digest,

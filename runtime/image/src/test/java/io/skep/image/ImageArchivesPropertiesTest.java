@@ -42,7 +42,7 @@ final class ImageArchivesPropertiesTest {
         }
     }
 
-    /** It is loaded, or refused with a reason, and nothing else. */
+    /** An archive must either load or be rejected with an error message. */
     @Property(tries = 60, seed = "1")
     void loadsOrRejectsCorruptArchives(@ForAll("damaged") byte[] archive) throws InterruptedException {
         ContainerdFixture containerd = Objects.requireNonNull(fixture);
@@ -58,7 +58,7 @@ final class ImageArchivesPropertiesTest {
         }
     }
 
-    /** An archive of either form with some bytes cut out and others in their place. */
+    /** A legacy or OCI archive with a byte range replaced. */
     @Provide
     Arbitrary<byte[]> damaged() {
         TestImages.TestImage image = TestImages.image(TestImages.layer("one", 100));

@@ -66,7 +66,7 @@ import org.junit.jupiter.api.Timeout;
 final class ImagesTest {
     private static final int LARGE_BYTES = 3 << 20;
 
-    /** A hash by bcrypt, the only kind that the registry takes. */
+    /** A bcrypt hash, the only kind that the registry accepts. */
     private static final String HASH_OF_HONEY = "$2b$04$mglV7GJCBct.ds.4URQLhO3YZQHQWhS.evhtKoXq4dtXMY/KgC8T.";
 
     private ContainerdFixture fixture;
@@ -128,7 +128,7 @@ final class ImagesTest {
         for (ImageSummary each : images.queries().list(ImageFilter.NONE, false, false)) {
             images.removal().remove(each.getId(), true);
         }
-        // Ending the last lease makes containerd collect at once.
+        // Releasing the last lease triggers garbage collection immediately.
         store.lease("end").releaseAll("end", true);
         fixture.containerd
                 .leases()
@@ -178,7 +178,7 @@ final class ImagesTest {
         return told;
     }
 
-    /** Puts an image into the registry and takes it away here. */
+    /** Pushes an image to the registry and removes it locally. */
     private String published(String name, TestImages.TestImage image) throws InterruptedException {
         load(TestImages.legacyArchive(image, name));
         push(name, "");
@@ -632,7 +632,7 @@ final class ImagesTest {
         };
         assertThatThrownBy(() -> pull(name)).hasMessageContaining("filesystem layer verification failed for digest");
         assertThat(names()).isEmpty();
-        // The manifest that came a moment ago would not be fetched again.
+        // Use a new instance, because the old one has the manifest cached.
         images = images(store, List.of());
         registry.fault = (exchange, body) -> {
             if (!exchange.getRequestURI().getPath().contains("/manifests/")) {
@@ -703,7 +703,7 @@ final class ImagesTest {
                 throw new IOException(e);
             }
         };
-        // The connection to containerd goes without a word, as that of a killed engine.
+        // The containerd connection drops abruptly, as if the engine were killed.
         Containerd dying = new Containerd(fixture.process.socket(), "skep-test", fixture.loops);
         ImageStore dyingStore = new ImageStore(dying, new LayerStore(dying, "overlayfs"), InstantSource.system());
         Images dyingImages = images(dyingStore, List.of());
@@ -733,7 +733,7 @@ final class ImagesTest {
         assertThat(names()).containsExactly(name);
     }
 
-    /** Waits until there is one to ask; what was asked of one that died meanwhile has no answer. */
+    /** Waits for containerd to be ready; returns false if it died during the request. */
     private boolean containerdAnswers() {
         try {
             var _ = fixture.containerd
@@ -872,7 +872,8 @@ final class ImagesTest {
             images.distribution().pull(name, "", header, each -> {});
             assertThat(names()).containsExactly(name);
 
-            // Other nodes are told that each part needs these credentials, and the registry is heeded for a digest.
+            // Peers learn that each blob requires these credentials, and the registry's denial also applies to a pull
+            // by digest.
             String pinned = closed.address + "/secret@" + target(name);
             FakeImagePeers others = new FakeImagePeers();
             for (String part : store.contents().sizes().keySet()) {

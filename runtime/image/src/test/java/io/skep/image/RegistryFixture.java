@@ -36,7 +36,7 @@ final class RegistryFixture implements AutoCloseable {
     /** Intercepts the response to a GET. By default it is forwarded unchanged. */
     @FunctionalInterface
     interface Fault {
-        /** Returns whether it answered by itself. */
+        /** Returns whether the fault has sent the response. */
         boolean answer(HttpExchange exchange, byte[] body) throws IOException;
     }
 
@@ -60,8 +60,8 @@ final class RegistryFixture implements AutoCloseable {
     /**
      * Starts a registry.
      *
-     * @param more lines of its configuration
-     * @param prepare puts files into its folder
+     * @param more additional configuration lines
+     * @param prepare creates files in its directory
      */
     RegistryFixture(String more, UnaryOperator<Path> prepare) throws IOException {
         directory = prepare.apply(Files.createTempDirectory(Path.of("/var/tmp"), "skep-registry-test"));
@@ -127,7 +127,7 @@ final class RegistryFixture implements AutoCloseable {
         return connection;
     }
 
-    /** Hangs up on whoever tries TLS, as a registry without it does; the server behind would wait for more. */
+    /** Disconnects TLS clients, as a plain HTTP registry does. The proxy's server would wait for more input. */
     private void accept() {
         while (!front.isClosed()) {
             try {
@@ -151,7 +151,7 @@ final class RegistryFixture implements AutoCloseable {
             executor.execute(() -> pump(client, server));
             server.getInputStream().transferTo(client.getOutputStream());
         } catch (IOException e) {
-            // One of the two is gone, and now the other is too.
+            // One side disconnected, which closes the other.
         }
     }
 

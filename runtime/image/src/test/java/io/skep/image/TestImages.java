@@ -50,7 +50,7 @@ final class TestImages {
         }
     }
 
-    /** Returns a layer with one file, whose bytes cannot be packed well. */
+    /** Returns a layer with one incompressible file. */
     static byte[] layer(String file, int bytes) {
         byte[] content = new byte[bytes];
         new Random(file.hashCode()).nextBytes(content);

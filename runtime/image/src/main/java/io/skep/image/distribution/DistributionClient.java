@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DistributionClient {
     /**
-     * The header on a request that a registry has sent on to another server. The cluster's registry trusts this
-     * process, so it must reject these: any registry could otherwise have its repositories read.
+     * Marks a request that a registry has redirected to another server. The cluster registry trusts this process, so it
+     * must reject such requests: otherwise any registry could redirect to its repositories.
      */
     public static final String REDIRECTED_HEADER = "Skep-Redirected";
 
-    /** The server behind Docker's own name space. */
+    /** Docker Hub's registry host. */
     private static final String DEFAULT_SERVER = "registry-1.docker.io";
 
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
@@ -67,10 +67,10 @@ public final class DistributionClient {
     }
 
     /**
-     * Makes a client.
+     * Creates a client.
      *
-     * @param environment {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY} are read from it where the
-     *     settings name none, and {@code SSL_CERT_FILE}
+     * @param environment provides {@code SSL_CERT_FILE}, and {@code HTTP_PROXY}, {@code HTTPS_PROXY} and
+     *     {@code NO_PROXY} unless the settings override them
      */
     public DistributionClient(RegistrySettings settings, Map<String, String> environment) {
         this(settings, environment, InetAddress::getAllByName);
@@ -91,7 +91,7 @@ public final class DistributionClient {
         return settings;
     }
 
-    /** Returns the repository that an image is fetched from; nothing is asked yet. */
+    /** Returns a repository client for pulling. Sends no request. */
     public Repository forPull(Reference name, RegistryCredentials credentials) {
         return forPull(name, credentials, false);
     }
@@ -110,7 +110,7 @@ public final class DistributionClient {
     }
 
     /**
-     * Returns the repository that an image is sent to; nothing is asked yet.
+     * Returns a repository client for pushing. Sends no request.
      *
      * @param insecure whether the registry is treated as if it were in {@code insecure-registries}
      */
@@ -119,10 +119,10 @@ public final class DistributionClient {
     }
 
     /**
-     * Finds out whether a registry knows a user.
+     * Verifies credentials with a registry.
      *
-     * @param address of the registry, with or without scheme and path; empty for Docker's own
-     * @return what stands for the password from now on, or nothing
+     * @param address of the registry, with optional scheme and path; empty for Docker Hub
+     * @return the identity token that replaces the password, or an empty string
      */
     public String login(String address, RegistryCredentials credentials) throws IOException, InterruptedException {
         String host = address.substring(address.indexOf("://") < 0 ? 0 : address.indexOf("://") + 3);
@@ -195,15 +195,15 @@ public final class DistributionClient {
     }
 
     /**
-     * Opens a connection on which nothing was sent yet; redirections are not followed.
+     * Creates an unconnected HTTP connection that does not follow redirects.
      *
-     * @param silenceMax how long the server may say nothing
+     * @param silenceMax the read timeout
      */
     public HttpURLConnection open(URI uri, Duration silenceMax) throws IOException {
         return open(uri, silenceMax, Optional.empty());
     }
 
-    /** Returns the sockets for servers that have certificates of their own in {@code certs.d}, or may have any. */
+    /** Returns a socket factory for servers that have certificates in {@code certs.d} or skip TLS verification. */
     Optional<SSLSocketFactory> sockets(Collection<String> authorities, boolean anyCertificate) throws IOException {
         return trust.sockets(authorities, anyCertificate).map(tls -> new ReachableSocketFactory(tls, addresses));
     }

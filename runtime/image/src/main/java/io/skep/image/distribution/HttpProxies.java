@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpProxies {
     static {
-        // Without it the JDK shows no proxy a password on the way to a server with TLS. It is read when the first
-        // connection is made.
+        // By default the JDK disables Basic proxy authentication for HTTPS tunnels. It reads this property on the first
+        // connection.
         String disabled = "jdk.http.auth.tunneling.disabledSchemes";
         if (System.getProperty(disabled) == null) {
             System.setProperty(disabled, "");
@@ -46,7 +46,7 @@ final class HttpProxies {
         private final String user;
         private final String password;
 
-        /** Whether the connection of this thread has shown itself: the JDK would go on with a wrong password. */
+        /** Whether this thread's connection has sent its credentials. The JDK would keep retrying a wrong password. */
         private final ThreadLocal<Boolean> shown = new ThreadLocal<>();
 
         ProxyAuthenticator(String userInfo) {
@@ -56,7 +56,7 @@ final class HttpProxies {
         }
 
         private static String decoded(String text) {
-            // In this part of an address a plus is a plus.
+            // A plus sign is literal in a URL's user info.
             return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
         }
 
@@ -75,7 +75,7 @@ final class HttpProxies {
         }
     }
 
-    /** Opens a connection, on which nothing is sent yet, through the proxy that is meant for its server, if any is. */
+    /** Creates an unconnected HTTP connection, through a proxy if one applies. */
     HttpURLConnection open(URI uri) throws IOException {
         boolean secure = "https".equals(uri.getScheme());
         String name = secure ? "HTTPS_PROXY" : "HTTP_PROXY";
@@ -99,7 +99,7 @@ final class HttpProxies {
             authenticator.shown.remove();
             connection.setAuthenticator(authenticator);
             if (!secure) {
-                // A request with a body cannot be made again when the proxy asks who it is.
+                // Authenticate preemptively: a request with a body cannot be replayed after a proxy challenge.
                 connection.setRequestProperty("Proxy-Authorization", authenticator.basic());
             }
         }
@@ -124,7 +124,7 @@ final class HttpProxies {
         }
     }
 
-    /** Reads the address of a proxy; the message does not repeat it, as it may hold a password. */
+    /** Parses a proxy URL. Errors omit it, because it may contain a password. */
     private static URI address(String name, String text) throws IOException {
         URI address;
         try {
@@ -172,7 +172,7 @@ final class HttpProxies {
         }
     }
 
-    /** Returns the host of {@code HOST:PORT}, without the brackets of an address of IPv6. */
+    /** Returns the host of {@code HOST:PORT}, without IPv6 brackets. */
     static String host(String authority) {
         int colon = authority.lastIndexOf(':');
         String host = colon > authority.lastIndexOf(']') ? authority.substring(0, colon) : authority;

@@ -21,10 +21,10 @@ public record RegistryCredentials(String username, String password, String ident
     private static final int FINGERPRINT_ROUNDS = 4096;
 
     /**
-     * Reads the header.
+     * Parses the header.
      *
-     * @param header base64 for URLs of a JSON object; empty for none
-     * @throws IOException when it is something else
+     * @param header a base64url-encoded JSON object; empty for no credentials
+     * @throws IOException if it is malformed
      */
     public static RegistryCredentials parse(String header) throws IOException {
         if (header.isEmpty()) {

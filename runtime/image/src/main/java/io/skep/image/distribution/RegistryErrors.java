@@ -26,7 +26,7 @@ final class RegistryErrors {
     /** Where servers explain an error outside the specification's {@code errors} list: Docker Hub, OAuth 2, others. */
     private static final List<String> REASON_FIELDS = List.of("details", "error_description", "message", "error");
 
-    /** What a response body says; each part may be empty. */
+    /** The error in a response body; either field may be empty. */
     private record Reason(String code, String message) {}
 
     private RegistryErrors() {}
@@ -78,7 +78,7 @@ final class RegistryErrors {
             case HttpURLConnection.HTTP_NOT_FOUND ->
                 switch (code) {
                     case "NAME_UNKNOWN" -> Kind.DENIED;
-                    // The server has lost the upload, or another one answers now: a new upload may work.
+                    // The server has lost the upload, or another server is responding, so a new upload may succeed.
                     case "BLOB_UPLOAD_UNKNOWN" -> Kind.UNAVAILABLE;
                     default -> Kind.NOT_FOUND;
                 };
@@ -120,7 +120,7 @@ final class RegistryErrors {
                 return new Reason("", text.lines().findFirst().orElse(""));
             }
         } catch (IOException _) {
-            // The status has to do.
+            // Fall back to the status code alone.
         }
         return new Reason("", "");
     }

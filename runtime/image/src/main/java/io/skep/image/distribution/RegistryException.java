@@ -11,7 +11,7 @@ public final class RegistryException extends IOException {
     public enum Kind {
         NOT_FOUND,
         DENIED,
-        /** It may go well another time. */
+        /** A transient failure. */
         UNAVAILABLE,
         INVALID
     }
@@ -31,10 +31,10 @@ public final class RegistryException extends IOException {
     }
 
     /**
-     * Makes one for an answer.
+     * Creates an exception for an error response.
      *
-     * @param status of HTTP
-     * @param pause the least delay before a retry; null if the request must not be retried
+     * @param status the HTTP status
+     * @param pause the minimum delay before a retry; null if the request must not be retried
      */
     RegistryException(Kind kind, String message, int status, @Nullable Duration pause, boolean fromTokenServer) {
         super(message);
@@ -48,12 +48,11 @@ public final class RegistryException extends IOException {
         return kind;
     }
 
-    /** Returns the same error in other words. */
     RegistryException withMessage(String message) {
         return new RegistryException(kind, message, status, pause, fromTokenServer);
     }
 
-    /** Returns the status of the answer, 0 when there was none. A 401 for {@code insufficient_scope} counts as 403. */
+    /** Returns the HTTP status, or 0 if there was no response. A 401 for {@code insufficient_scope} counts as 403. */
     public int status() {
         return status;
     }

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class RegistryHeaders {
     static final int LENGTH_MAX = 1 << 14;
 
-    /** The name of a scheme or of a parameter; with a value when it is the latter. */
+    /** Matches a scheme name, or a parameter name with its value. */
     private static final Pattern WORD =
             Pattern.compile("([^\\s,=\"]++)(?:\\s*+=\\s*+(?:\"((?:[^\"\\\\]|\\\\.)*+)\"?|([^\\s,\"]*+)))?+");
 
@@ -44,13 +44,13 @@ final class RegistryHeaders {
 
     private RegistryHeaders() {}
 
-    /** Returns the value of a header, the empty text when it is missing. */
+    /** Returns a header's value, or an empty string if it is absent. */
     static String value(HttpURLConnection connection, String name) throws RegistryException {
         String value = connection.getHeaderField(name);
         return value == null ? "" : requireWithinLimit(name, value);
     }
 
-    /** Returns the values of a header that may be there several times. */
+    /** Returns all values of a repeatable header. */
     static List<String> values(HttpURLConnection connection, String name) throws RegistryException {
         List<String> values = new ArrayList<>();
         for (Map.Entry<String, List<String>> header :
@@ -72,7 +72,7 @@ final class RegistryHeaders {
         return value;
     }
 
-    /** Reads all WWW-Authenticate of an answer, each with one challenge or more; returns the one to be met. */
+    /** Parses WWW-Authenticate headers, each with one or more challenges, and returns the preferred challenge. */
     static Challenge challenge(List<String> headers) {
         List<Challenge> all = new ArrayList<>();
         for (String header : headers) {
@@ -105,13 +105,13 @@ final class RegistryHeaders {
         return all.isEmpty() ? Challenge.NONE : all.getFirst();
     }
 
-    /** Reads Link: where a list goes on, if it does. */
+    /** Returns the next page's URL from a Link header. */
     static Optional<String> nextPage(String header) {
         Matcher matcher = NEXT_PAGE.matcher(header);
         return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
     }
 
-    /** Reads Retry-After: seconds, or a time in the form of HTTP. */
+    /** Parses Retry-After: seconds or an HTTP date. */
     static Duration retryAfter(String header, Instant now) {
         String text = header.strip();
         if (SECONDS.matcher(text).matches()) {
@@ -125,7 +125,7 @@ final class RegistryHeaders {
         }
     }
 
-    /** Returns the address that a registry names, which may be relative to that of the request. */
+    /** Resolves a URL from a response against the request URL. */
     static URI resolve(URI base, String address) throws RegistryException {
         try {
             return base.resolve(address);
@@ -135,10 +135,10 @@ final class RegistryHeaders {
     }
 
     /**
-     * Returns the address where something goes on.
+     * Resolves the URL of a follow-up request.
      *
-     * <p>A server behind a proxy often does not know that it is reached by TLS, and calls itself {@code http}: as it
-     * was asked by TLS, it is asked by TLS again.
+     * <p>A server behind a TLS-terminating proxy often refers to itself with {@code http}. Such a URL is upgraded if
+     * the original request used TLS.
      */
     static URI follow(URI from, String address) throws RegistryException {
         URI next = resolve(from, address);
@@ -151,12 +151,12 @@ final class RegistryHeaders {
         return resolve(from, "https://" + from.getRawAuthority() + next.getRawPath() + query);
     }
 
-    /** Whether what was asked by TLS would be asked without it. */
+    /** Whether following the URL would drop TLS. */
     static boolean isDowngrade(URI from, URI to) {
         return "https".equalsIgnoreCase(from.getScheme()) && !"https".equalsIgnoreCase(to.getScheme());
     }
 
-    /** Whether two addresses are of one server, so that what is shown to the one may be shown to the other. */
+    /** Whether two URLs have the same origin, and so may receive the same credentials. */
     static boolean isSameServer(URI one, URI other) {
         return origin(one).equals(origin(other));
     }
@@ -166,7 +166,7 @@ final class RegistryHeaders {
         return String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT) + "://" + authority(uri);
     }
 
-    /** Returns {@code host:port}, without the port when it is the one that everybody expects. */
+    /** Returns {@code host:port}, omitting the scheme's default port. */
     private static String authority(URI uri) {
         String authority = String.valueOf(uri.getRawAuthority()).toLowerCase(Locale.ROOT);
         String port = "https".equalsIgnoreCase(uri.getScheme()) ? ":443" : ":80";

@@ -45,10 +45,10 @@ final class RegistryTls {
     }
 
     /**
-     * Returns what makes connections, or nothing where trusting the CAs of the host is enough.
+     * Returns a socket factory, or empty if the host's CAs suffice.
      *
-     * @param authorities {@code host:port} whose folders count
-     * @param anyCertificate whether the server need not prove who it is
+     * @param authorities the {@code host:port} directories to load
+     * @param anyCertificate whether to skip server certificate verification
      */
     Optional<SSLSocketFactory> sockets(Collection<String> authorities, boolean anyCertificate) throws IOException {
         List<X509Certificate> roots = new ArrayList<>();

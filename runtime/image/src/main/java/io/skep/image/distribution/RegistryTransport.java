@@ -42,10 +42,10 @@ final class RegistryTransport {
     private static final int TOKEN_SECONDS_MIN = 60;
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(30);
 
-    /** A server may check and move all of a large layer after its last byte. */
+    /** Long, because a server may verify and move a large layer before it responds. */
     private static final Duration UPLOAD_READ_TIMEOUT = Duration.ofMinutes(15);
 
-    /** A body from this size on is sent when the server has said that it wants it. */
+    /** Bodies of at least this size are sent with {@code Expect: 100-continue}. */
     private static final int LARGE_BYTES = 1 << 20;
 
     private static final int TEMPORARY_REDIRECT = 307;
@@ -84,7 +84,7 @@ final class RegistryTransport {
     record Body(String mediaType, long size, BodyWriter writer, boolean streamed) {
         private static final String BINARY = "application/octet-stream";
 
-        /** Without a type, {@code HttpURLConnection} would call it a form. */
+        /** Without a content type, {@code HttpURLConnection} would declare form data. */
         static final Body EMPTY = of(BINARY, new byte[0]);
 
         static Body of(String mediaType, byte[] bytes) {
@@ -125,9 +125,9 @@ final class RegistryTransport {
     }
 
     /**
-     * Makes the client.
+     * Creates a transport.
      *
-     * @param scope what tokens are asked for, empty for nothing
+     * @param scope the token scope to request; empty for none
      */
     RegistryTransport(DistributionClient registries, RegistryCredentials credentials, String scope) {
         this.registries = registries;
@@ -140,7 +140,7 @@ final class RegistryTransport {
         return usedCredentials;
     }
 
-    /** Finds out whether a server speaks our language, and what it wants to know of us. */
+    /** Checks that a server implements the registry API, and records its authentication challenge. */
     void ping(Endpoint endpoint) throws IOException, InterruptedException {
         String origin = RegistryHeaders.origin(endpoint.base());
         if (challenges.containsKey(origin)) {
@@ -171,7 +171,7 @@ final class RegistryTransport {
             } catch (RegistryException e) {
                 throw e;
             } catch (IOException e) {
-                // No further attempt: there may be another server, or the same without TLS.
+                // Not retried, so that the caller can try another endpoint, or the same one without TLS.
                 throw new IOException("Get \"" + uri + "\": " + reason(e), e);
             }
         }));
@@ -186,8 +186,8 @@ final class RegistryTransport {
     }
 
     /**
-     * Does something until it does not fail for a reason that may pass, as often as the settings say; at a mirror once,
-     * as there is another server.
+     * Retries transient failures up to the configured limit. A mirror gets one attempt, because another endpoint
+     * follows.
      *
      * @param waiting receives the delay before each retry
      */
@@ -214,12 +214,12 @@ final class RegistryTransport {
         }
     }
 
-    /** Asks until there is an answer that is not a passing failure. */
+    /** Sends a request, retrying transient failures. */
     HttpURLConnection executeWithRetries(Endpoint endpoint, Request request) throws IOException, InterruptedException {
         return withRetries(endpoint, pause -> {}, number -> execute(endpoint, request));
     }
 
-    /** Asks once, with a new token if the old one is not taken any more. */
+    /** Sends a request without retries, except to replace a rejected token. */
     HttpURLConnection execute(Endpoint endpoint, Request request) throws IOException {
         try {
             HttpURLConnection connection = follow(endpoint, request, uri -> sendAuthorized(endpoint, request, uri));
@@ -251,7 +251,7 @@ final class RegistryTransport {
         try {
             return connection.getResponseCode();
         } catch (HttpRetryException e) {
-            // It asks for a password in the middle of an upload.
+            // The server demanded authentication during a streamed upload.
             return e.responseCode();
         }
     }
@@ -328,7 +328,7 @@ final class RegistryTransport {
                         HttpURLConnection.HTTP_MOVED_TEMP,
                         TEMPORARY_REDIRECT,
                         TEMPORARY_REDIRECT + 1 -> true;
-                // What was sent would not arrive there.
+                // A 303 redirect would drop the request body.
                 case HttpURLConnection.HTTP_SEE_OTHER -> request.body() == null;
                 default -> false;
             };
@@ -357,7 +357,7 @@ final class RegistryTransport {
         Duration silence = registries.settings().readTimeout();
         Optional<SSLSocketFactory> factory = Optional.empty();
         if ("https".equalsIgnoreCase(uri.getScheme())) {
-            // The same object each time, as connections are used again only with it.
+            // Cached, because connections are reused only with the same factory object.
             Set<String> authorities = Set.copyOf(List.of(endpoint.authority(), uri.getAuthority()));
             factory = sockets.get(authorities);
             if (factory == null) {
@@ -386,7 +386,7 @@ final class RegistryTransport {
         try {
             out = connection.getOutputStream();
         } catch (ProtocolException e) {
-            // It has answered and does not want the body; the status says why.
+            // The server rejected the request before its body; the status gives the reason.
             return;
         }
         try (out) {
@@ -394,7 +394,7 @@ final class RegistryTransport {
         } catch (RequestBodyStream.Failure e) {
             throw new IOException(reason(e.failure), e);
         } catch (IOException e) {
-            // What was to be sent cannot be read, which another attempt would not change.
+            // The request body is unreadable, which a retry would not fix.
             throw new RegistryException(Kind.INVALID, String.valueOf(e.getMessage()), e);
         }
     }
@@ -434,7 +434,7 @@ final class RegistryTransport {
                 .filter(each -> !placeholderScopes.contains(each))
                 .collect(Collectors.joining(" "));
         if (!RegistryHeaders.isSameServer(endpoint.base(), uri)) {
-            // Its repository may have another name, and it gets no password.
+            // Another server may use a different repository name, and never gets the password.
             return challenge.scheme().equals("bearer")
                     ? "Bearer "
                             + token(
@@ -472,7 +472,7 @@ final class RegistryTransport {
         return List.of(challenge.parameters().getOrDefault("scope", "").split(" ", -1));
     }
 
-    /** Joins lists of scopes; of several for one resource, the first counts. */
+    /** Merges scope lists; the first scope for each resource wins. */
     private static String scopes(String... lists) {
         Map<String, String> byResource = new LinkedHashMap<>();
         for (String each : String.join(" ", lists).split(" ", -1)) {
@@ -506,7 +506,7 @@ final class RegistryTransport {
         }
         String text = tokenOf(answer);
         long seconds = Math.max(TOKEN_SECONDS_MIN, answer.number("expires_in"));
-        // A little earlier than it says: a request takes time.
+        // Expire it early, to allow for request latency.
         tokens.put(
                 key,
                 new Token(text, System.nanoTime() + Duration.ofSeconds(seconds).toNanos() * 9 / 10));
@@ -522,10 +522,10 @@ final class RegistryTransport {
     }
 
     /**
-     * Asks the token server of a registry.
+     * Requests a token from a registry's token server.
      *
-     * @param scopes what is to be allowed, with spaces between, or empty for nothing
-     * @param offline whether a token that stands for the password is wanted as well
+     * @param scopes space-separated; empty for none
+     * @param offline whether to request a refresh token too
      */
     private OciJson requestToken(
             Endpoint endpoint, Challenge challenge, RegistryCredentials shown, String scopes, boolean offline)
@@ -573,7 +573,7 @@ final class RegistryTransport {
         }
     }
 
-    /** Says what may help when the token server refuses. Only a login asks for no scope. */
+    /** Suggests a fix for a denied token request. Only a login has no scopes. */
     private static String advice(RegistryCredentials shown, String scopes) {
         if (scopes.isEmpty()) {
             return "check the user name, and the password or access token";
@@ -585,7 +585,7 @@ final class RegistryTransport {
                 + (scopes.contains(":pull,push") ? "" : ", or 'docker logout' for a public image");
     }
 
-    /** Shows the credentials to a server; returns what stands for the password from now on, or nothing. */
+    /** Verifies the credentials; returns the identity token that replaces the password, or an empty string. */
     String login(Endpoint endpoint) throws IOException {
         Challenge challenge = challenges.getOrDefault(RegistryHeaders.origin(endpoint.base()), Challenge.NONE);
         String identityToken = "";
@@ -608,7 +608,7 @@ final class RegistryTransport {
         return identityToken;
     }
 
-    /** Reads what is left of an answer, so that the connection can be used again. */
+    /** Drains a response, so that the connection can be reused. */
     static void drain(HttpURLConnection connection) throws IOException {
         try (InputStream in = status(connection) >= HttpURLConnection.HTTP_BAD_REQUEST
                 ? connection.getErrorStream()

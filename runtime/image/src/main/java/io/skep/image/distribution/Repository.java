@@ -58,7 +58,6 @@ public final class Repository {
 
     /** A manifest or index, byte for byte as the registry serves it. */
     public record RawManifest(ContentDescriptor descriptor, ByteString bytes) {
-        /** Reads it. */
         public ImageDocument parse() throws IOException {
             return ImageDocument.parse(descriptor.mediaType(), bytes.toByteArray());
         }
@@ -145,9 +144,9 @@ public final class Repository {
     /**
      * Resolves a tag or a digest with a HEAD request, which Docker Hub does not count against its pull limit.
      *
-     * @return nothing when the registry answers with an error or without digest and media type: {@link #getManifest}
-     *     then tells more
-     * @throws IOException when the registry cannot be reached
+     * @return empty if the response is an error or lacks the digest or media type; {@link #getManifest} then gives
+     *     details
+     * @throws IOException if the registry is unreachable
      */
     public Optional<Head> head(String version) throws IOException, InterruptedException {
         try {
@@ -178,7 +177,7 @@ public final class Repository {
         return calls.usedCredentials();
     }
 
-    /** Begins to read a content. */
+    /** Opens a blob for reading at an offset. */
     public Download download(String digest, long offset) throws IOException, InterruptedException {
         return withFailover(endpoint -> {
             URI uri = uri(endpoint, "blobs/" + digest);
@@ -235,7 +234,6 @@ public final class Repository {
         });
     }
 
-    /** Whether the registry has a content. */
     public boolean hasBlob(String digest) throws IOException, InterruptedException {
         return withFailover(endpoint -> calls.withRetries(endpoint, pause -> {}, number -> hasBlob(endpoint, digest)));
     }
@@ -254,17 +252,17 @@ public final class Repository {
     }
 
     /**
-     * Sends a content, unless the registry can take it from another of its repositories.
+     * Uploads a blob, unless the registry can mount it from another repository.
      *
-     * @param other path of a repository that may have it, empty for none known
+     * @param other path of the repository to mount from, or empty
      * @param waiting receives the delay before each retry
-     * @return whether it was taken from there
+     * @return whether it was mounted
      */
     public boolean upload(String digest, long size, String other, BlobWriter source, Consumer<Duration> waiting)
             throws IOException, InterruptedException {
         return withFailover(endpoint -> calls.withRetries(endpoint, waiting, number -> {
             if (number > 1 && hasBlob(endpoint, digest)) {
-                // All of it had arrived, only the answer was lost.
+                // The previous attempt succeeded, but its response was lost.
                 return false;
             }
             Optional<URI> place = startUpload(endpoint, digest, number > 1 ? "" : other);
@@ -279,7 +277,7 @@ public final class Repository {
         }));
     }
 
-    /** Returns where a content can be sent to, or nothing when it was taken from another repository. */
+    /** Returns the upload URL, or empty if the blob was mounted from another repository. */
     private Optional<URI> startUpload(Endpoint endpoint, String digest, String other) throws IOException {
         URI uri = uri(endpoint, "blobs/uploads/");
         HttpURLConnection answer = null;
@@ -294,7 +292,7 @@ public final class Repository {
                 if (e.kind() == Kind.UNAVAILABLE) {
                     throw e;
                 }
-                // This user may not read there, or the registry knows no such thing: then it is sent.
+                // The mount was denied or is not supported, so upload the blob.
             }
         }
         if (answer == null) {
@@ -321,7 +319,7 @@ public final class Repository {
         });
     }
 
-    /** Shows the credentials to the registry; returns what stands for the password from now on, or nothing. */
+    /** Verifies the credentials; returns the identity token that replaces the password, or an empty string. */
     String login() throws IOException, InterruptedException {
         return withFailover(calls::login);
     }
@@ -332,7 +330,7 @@ public final class Repository {
         T call(Endpoint endpoint) throws IOException, InterruptedException;
     }
 
-    /** Does something with the server that was chosen, or with the first on which it works. */
+    /** Tries the endpoints in order, starting with the last one that succeeded. */
     private <T> T withFailover(EndpointCall<T> step) throws IOException, InterruptedException {
         Endpoint known = chosen;
         int first = known == null ? 0 : endpoints.indexOf(known);

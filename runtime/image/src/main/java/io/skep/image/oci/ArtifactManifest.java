@@ -32,9 +32,9 @@ public record ArtifactManifest(
     }
 
     /**
-     * Reads a manifest.
+     * Parses a manifest.
      *
-     * @param contentType the kind it was sent as, which it need not say itself
+     * @param contentType the Content-Type header; the manifest may omit its own media type
      */
     public static ArtifactManifest parse(String contentType, byte[] text) throws IOException {
         String sentAs = withoutParameters(contentType);
@@ -92,7 +92,7 @@ public record ArtifactManifest(
             throw new IOException("manifest has " + objects.size() + " " + name + ": the limit is " + PARTS_MAX);
         }
         for (OciJson object : objects) {
-            // What may not be passed on has other places that it comes from.
+            // Skip non-distributable layers, which are downloaded from their own URLs.
             if (object.strings("urls").isEmpty()) {
                 into.add(ContentDescriptor.of(object));
             }

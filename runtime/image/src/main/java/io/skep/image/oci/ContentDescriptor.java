@@ -23,7 +23,7 @@ public record ContentDescriptor(
         this(mediaType, digest, size, Map.of(), Optional.empty());
     }
 
-    /** Returns what names these bytes. */
+    /** Computes the descriptor of a blob. */
     public static ContentDescriptor of(String mediaType, byte[] bytes) {
         return new ContentDescriptor(mediaType, Digests.of(bytes), bytes.length);
     }
@@ -45,7 +45,6 @@ public record ContentDescriptor(
                 json.has("platform") ? Optional.of(OciPlatform.of(json.object("platform"))) : Optional.empty());
     }
 
-    /** Returns it as a tree to be written as JSON. */
     public Map<String, Object> toJson() {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("mediaType", mediaType);

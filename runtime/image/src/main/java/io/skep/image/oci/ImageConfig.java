@@ -35,7 +35,6 @@ public record ImageConfig(
         history = List.copyOf(history);
     }
 
-    /** Reads a configuration. */
     public static ImageConfig parse(byte[] text) throws IOException {
         OciJson json = OciJson.parse(text);
         OciJson root = json.object("rootfs");

@@ -10,15 +10,15 @@ import java.util.TreeMap;
 
 /** An image manifest, or an index of manifests for several platforms. */
 public sealed interface ImageDocument {
-    /** Far more than any has; registries refuse larger ones too. */
+    /** Far larger than any real manifest; registries reject larger ones too. */
     int BYTES_MAX = 4 << 20;
 
-    /** As many as file systems can stack, and more than Docker takes. */
+    /** The most layers that file systems can stack, which is more than Docker accepts. */
     int LAYERS_MAX = 127;
 
     int INDEX_MAX = 1000;
 
-    /** What this refers to. */
+    /** Returns the blobs or manifests that this document references. */
     List<ContentDescriptor> children();
 
     /** An image manifest: the configuration, and the layers from the bottom up. */
@@ -35,7 +35,7 @@ public sealed interface ImageDocument {
             return all;
         }
 
-        /** Returns it as it is stored, in the form of OCI. */
+        /** Serializes this as an OCI manifest. */
         public byte[] bytes(Map<String, String> annotations) {
             Map<String, Object> tree = new LinkedHashMap<>();
             tree.put("schemaVersion", 2);
@@ -62,10 +62,10 @@ public sealed interface ImageDocument {
     }
 
     /**
-     * Reads a document.
+     * Parses a manifest or index.
      *
-     * @param mediaType what the outside calls it; a document that says otherwise of itself is refused
-     * @throws IOException when it is not one that can be understood
+     * @param mediaType the expected media type; a document that declares another is rejected
+     * @throws IOException if it is malformed or unsupported
      */
     static ImageDocument parse(String mediaType, byte[] text) throws IOException {
         OciJson json = OciJson.parse(text);
@@ -78,7 +78,7 @@ public sealed interface ImageDocument {
         if (!own.isEmpty() && isKnown(mediaType) && !own.equals(mediaType)) {
             throw new IOException("manifest media type " + own + " does not match content type " + mediaType);
         }
-        // One document must not be read as two different things.
+        // Reject an ambiguous document, which readers could interpret differently.
         if (json.has("manifests") && (json.has("layers") || json.has("config"))) {
             throw new IOException("invalid manifest: it has the fields of both an index and an image");
         }

@@ -26,9 +26,9 @@ public final class OciJson {
     }
 
     /**
-     * Reads an object.
+     * Parses a JSON object.
      *
-     * @throws IOException when the text is not one
+     * @throws IOException if the input is anything else
      */
     public static OciJson parse(byte[] text) throws IOException {
         return new OciJson(asObject("the document", JsonTree.read(text)));
@@ -43,7 +43,7 @@ public final class OciJson {
         return objects;
     }
 
-    /** Returns the text of a tree of maps, lists, strings, numbers, booleans and null. */
+    /** Serializes a tree of maps, lists, strings, numbers, booleans and null. */
     public static byte[] write(Object tree) {
         BytesJsonWriter writer = STREAM.bufferedWriterAsBytes();
         writer.jsonValue(tree);
@@ -86,12 +86,12 @@ public final class OciJson {
         return new IOException("invalid JSON: " + name + " is not " + wanted);
     }
 
-    /** Whether the field is there and not null. */
+    /** Whether the field is present and not null. */
     public boolean has(String name) {
         return fields.get(name) != null;
     }
 
-    /** Returns a text, the empty one when it is absent. */
+    /** Returns a string, empty if the field is absent. */
     public String string(String name) throws IOException {
         return asText(name, fields.get(name));
     }
@@ -138,7 +138,7 @@ public final class OciJson {
         return objects;
     }
 
-    /** Returns the texts of a list; a single text counts as a list of one. */
+    /** Returns an array of strings; a single string counts as an array of one. */
     public List<String> strings(String name) throws IOException {
         Object value = fields.get(name);
         if (value instanceof String text) {
@@ -151,7 +151,6 @@ public final class OciJson {
         return texts;
     }
 
-    /** Returns a map of texts. */
     public Map<String, String> map(String name) throws IOException {
         Map<String, String> map = new LinkedHashMap<>();
         for (Map.Entry<String, @Nullable Object> entry :
@@ -166,7 +165,7 @@ public final class OciJson {
         return List.copyOf(asObject(name, fields.get(name)).keySet());
     }
 
-    /** Returns a copy of all fields, for one that is much like this. */
+    /** Returns a mutable, shallow copy of the fields. */
     public Map<String, @Nullable Object> copy() {
         return new LinkedHashMap<>(fields);
     }

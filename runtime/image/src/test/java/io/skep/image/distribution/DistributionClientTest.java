@@ -45,7 +45,7 @@ final class DistributionClientTest {
                 _ -> ADDRESSES);
     }
 
-    /** Makes a server answer with the Host header, and returns its port. */
+    /** Starts a server that echoes the Host header, and returns its port. */
     private static int start(HttpServer server) throws IOException {
         server.bind(new InetSocketAddress(ADDRESSES[2], 0), 0);
         server.createContext("/", exchange -> {

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 final class RegistryTlsTest {
-    /** There is no such host: only the proxy can know it. */
+    /** Does not resolve, so it is reachable only through the proxy. */
     private static final String HOST = "registry.invalid";
 
     private static final ReachableAddresses ADDRESSES = new ReachableAddresses(InetAddress::getAllByName);
@@ -180,11 +180,11 @@ final class RegistryTlsTest {
                 to.getInputStream().transferTo(client.getOutputStream());
             }
         } catch (IOException e) {
-            // One of the two has gone.
+            // One side disconnected.
         }
     }
 
-    /** Reads a request up to its empty line, byte for byte, as what follows is for another. */
+    /** Reads the request headers without buffering, because the following bytes belong to the tunnel. */
     private static List<String> head(InputStream in) throws IOException {
         StringBuilder text = new StringBuilder();
         while (text.indexOf("\r\n\r\n") < 0) {

@@ -57,7 +57,7 @@ final class RepositoryTest {
                 new RegistrySettings(
                         List.of(), List.of(), Path.of("/nowhere"), Map.of(), 3, 5, 3, Duration.ofMillis(1), silenceMax),
                 Map.of());
-        // TLS is not tried, as this server would wait for more of what it takes for a request.
+        // Skip TLS: this server would mistake the handshake for an incomplete request and wait.
         DistributionClient.Endpoint endpoint =
                 new DistributionClient.Endpoint(URI.create("http://" + server.address), true, false);
         Reference name = new Reference(server.address, "hive/bee", "1", "");
@@ -72,7 +72,7 @@ final class RepositoryTest {
         return repository().upload(DIGEST, size, from, out -> out.write(new byte[size]), pauses::add);
     }
 
-    /** The upload's address is told by the registry, and whole bodies are taken there. */
+    /** Scripts a successful monolithic upload. */
     private void takesUploads() {
         server.on("POST " + UPLOADS, with(202, "", "Location: /up")).on("PUT " + UPLOAD, with(201, ""));
     }
@@ -95,7 +95,7 @@ final class RepositoryTest {
                 .filteredOn(each -> each.startsWith("PUT") || each.startsWith("POST"))
                 .hasSize(6);
 
-        // The answer was lost, not the bytes.
+        // The blob was stored, but the response was lost.
         server.on("PUT " + UPLOAD, with(504, "")).on("HEAD " + BLOB, with(200, ""));
         assertThat(upload(5000, "")).isFalse();
     }
@@ -145,7 +145,7 @@ final class RepositoryTest {
             }
         });
         thinks.await();
-        // By now everything else has been given up.
+        // Any request other than an upload times out by now.
         assertThatThrownBy(hasty::tags).hasMessageContaining("Read timed out");
         silent.countDown();
         assertThat(sent.join()).isFalse();

@@ -18,13 +18,13 @@ import java.util.concurrent.Executors;
  * found.
  */
 final class ScriptedRegistry implements AutoCloseable {
-    /** Answers one request. */
+    /** Responds to one request. */
     @FunctionalInterface
     interface Responder {
         void to(HttpExchange exchange) throws IOException;
     }
 
-    /** Method and path of all requests, with what was shown for them. */
+    /** Method, path and authorization of each request. */
     final List<String> requests = new CopyOnWriteArrayList<>();
 
     private final Map<String, List<Responder>> answers = new ConcurrentHashMap<>();
@@ -40,13 +40,13 @@ final class ScriptedRegistry implements AutoCloseable {
         server.start();
     }
 
-    /** Sets what is answered to a method and path, one after the other, the last for ever. */
+    /** Scripts successive responses to a method and path; the last one repeats. */
     ScriptedRegistry on(String request, Responder... all) {
         answers.put(request, new CopyOnWriteArrayList<>(all));
         return this;
     }
 
-    /** Answers a status and headers, each as {@code NAME: VALUE}, then a text. */
+    /** Responds with a status, a body and headers in the form {@code NAME: VALUE}. */
     static Responder with(int status, String text, String... headers) {
         return exchange -> {
             exchange.getRequestBody().readAllBytes();

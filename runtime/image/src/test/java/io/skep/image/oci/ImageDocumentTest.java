@@ -67,7 +67,7 @@ final class ImageDocumentTest {
         }
     }
 
-    /** A document with a piece cut out and another put in its place. */
+    /** A document with a range of characters replaced. */
     @Provide
     Arbitrary<byte[]> damaged() {
         String sample = MANIFEST.replace('\'', '"');

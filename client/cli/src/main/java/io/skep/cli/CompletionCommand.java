@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
 /** {@code skep completion}: prints the shell completion script. */
 @Command(
         name = "completion",
-        description = {"Print the completion script for bash or zsh.", "Example: source <(skep completion bash)"},
+        description = "Print the completion script for bash or zsh.",
+        footer = "source <(skep completion bash)",
         mixinStandardHelpOptions = true)
 final class CompletionCommand implements Runnable {
     private static final List<String> SHELLS = List.of("bash", "zsh");

@@ -32,7 +32,8 @@ final class ErrorReporter {
         CommandLine command = failure.getCommandLine();
         print(
                 command.getErr(),
-                failure.getMessage() + "; see: " + command.getCommandSpec().qualifiedName() + " --help");
+                GlobalOptions.describe(failure) + "; see: "
+                        + command.getCommandSpec().qualifiedName() + " --help");
         return CommandLine.ExitCode.USAGE;
     }
 

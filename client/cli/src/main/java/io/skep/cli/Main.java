@@ -6,7 +6,9 @@ import io.skep.cli.backup.RestoreCommand;
 import io.skep.cli.certs.CertsCommand;
 import io.skep.cli.cluster.ClusterCommand;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormerSpelling;
 import io.skep.cli.config.ConfigCommand;
+import io.skep.cli.daemon.DaemonCommand;
 import io.skep.cli.dashboard.DashboardCommand;
 import io.skep.cli.doctor.DoctorCommand;
 import io.skep.cli.job.JobCommand;
@@ -41,6 +43,7 @@ import picocli.CommandLine.Spec;
         name = "skep",
         description = "Manage a Skep cluster. For services, stacks, nodes and containers, use the docker CLI.",
         synopsisSubcommandLabel = "COMMAND",
+        footer = {"skep stack deploy", "skep --context home status --format json"},
         mixinStandardHelpOptions = true,
         versionProvider = ClientVersion.class)
 public final class Main implements Runnable {
@@ -68,17 +71,26 @@ public final class Main implements Runnable {
         ErrorReporter failures = new ErrorReporter(raw.environment());
         Map<String, Supplier<CommandLine>> subcommands = subcommands(raw, terminal);
         // Reading the annotations of all subcommands would take a quarter of the run time. Completion lists them all.
-        if (arguments.length > 0 && subcommands.containsKey(arguments[0]) && !arguments[0].equals("completion")) {
-            subcommands.keySet().retainAll(Set.of(arguments[0]));
+        String selected = GlobalOptions.subcommand(arguments);
+        if (subcommands.containsKey(selected) && !selected.equals("completion")) {
+            subcommands.keySet().retainAll(Set.of(selected));
         }
         CommandLine skep = new CommandLine(new Main());
         subcommands.forEach((name, subcommand) -> skep.addSubcommand(name, subcommand.get()));
+        GlobalOptions.addToGroups(skep);
+        HelpLayout.apply(skep);
         return skep
                 // Only help texts go here, which picocli colours with escape sequences.
                 .setOut(raw.out())
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
-                .setExecutionStrategy(failures::execute)
+
+                // A context may be named "backup" or "cluster".
+                .setAllowSubcommandsAsOptionParameters(true)
+                .setExecutionStrategy(parsed -> {
+                    GlobalOptions.passToSubcommand(parsed);
+                    return failures.execute(parsed);
+                })
                 .setParameterExceptionHandler(failures::reportUsageError)
                 .setExecutionExceptionHandler(failures::reportFailure);
     }
@@ -91,14 +103,15 @@ public final class Main implements Runnable {
         all.put("cluster", () -> ClusterCommand.commandLine(raw));
         all.put("completion", () -> new CommandLine(new CompletionCommand(terminal)));
         all.put("config", () -> ConfigCommand.commandLine(terminal));
+        all.put("daemon", () -> DaemonCommand.commandLine(terminal));
         all.put("devices", () -> new CommandLine(new DevicesCommand(terminal)));
         all.put("doctor", () -> new CommandLine(new DoctorCommand(terminal)));
         all.put("job", () -> JobCommand.commandLine(terminal));
         all.put("net", () -> NetCommand.commandLine(terminal));
         all.put("node", () -> NodeCommand.commandLine(terminal));
-        all.put("rebalance", () -> new CommandLine(new RebalanceCommand(terminal)));
+        all.put("rebalance", () -> FormerSpelling.of("rebalance", new RebalanceCommand(terminal)));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
-        all.put("restore", () -> new CommandLine(new RestoreCommand(terminal)));
+        all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));
         all.put("status", () -> new CommandLine(new StatusCommand(terminal)));
         all.put("top", () -> new CommandLine(new TopCommand(raw)));
@@ -106,18 +119,21 @@ public final class Main implements Runnable {
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
         all.put("why", () -> new CommandLine(new WhyCommand(terminal)));
         all.put("dashboard", () -> new CommandLine(new DashboardCommand(terminal, System.in)));
-        all.put("up", () -> ofScript("Start a local multi-node cluster on this host."));
-        all.put("down", () -> ofScript("Remove the local cluster and all its data."));
+        all.put("up", () -> ofScript("Start a local multi-node cluster on this host.", "sudo skep up"));
+        all.put("down", () -> ofScript("Remove the local cluster and all its data.", "sudo skep down"));
         return all;
     }
 
-    /** A subcommand that bin/skep implements. It gets here only from the client archive, which lacks the daemon. */
-    private static CommandLine ofScript(String description) {
+    /**
+     * A subcommand that bin/skep implements. Apart from its help, it runs here only in the client archive, which lacks
+     * the daemon.
+     */
+    private static CommandLine ofScript(String description, String example) {
         Callable<Integer> unavailable = () -> {
             throw new IOException("the client archive cannot run a local cluster; install the Skep package on Linux");
         };
-        CommandSpec command = CommandSpec.wrapWithoutInspection(unavailable);
-        command.usageMessage().description(description);
+        CommandSpec command = CommandSpec.wrapWithoutInspection(unavailable).mixinStandardHelpOptions(true);
+        command.usageMessage().description(description).footer(example);
         return new CommandLine(command);
     }
 

@@ -25,6 +25,22 @@ class CliReferenceTest {
             `skep` covers what the `docker` CLI does not. It exits with 0 on success, 1 for a failure or a failed check, and 2 for invalid usage.
             For the daemon's flags, see [daemon.json](daemon-json.md).
 
+            `--context` and `--host` select the daemon, before or after any subcommand; the last value wins. Commands that work on local files or
+            over ssh reject them. After `doctor`, `daemon config` and `certs client`, `--host` is that command's own option, and so is `-c` after
+            `stack deploy`, `stack diff` and `stack config`.
+
+            Listings and reports take `--format json`, with the same exit codes as for text. `backup restore`, `node rebalance` and `rotate` take it
+            with `--dry-run`.
+
+            These spellings also work, but the help does not list them:
+
+            | spelling | same as |
+            |---|---|
+            | `skep config explain` | `skep daemon config` |
+            | `skep rebalance` | `skep node rebalance` |
+            | `skep restore` | `skep backup restore` |
+            | `skep job ls --json`, `skep volume ls --json` | `--format json` |
+
             `CliReferenceTest` generates this page from the commands' help texts.
             """;
 
@@ -55,6 +71,10 @@ class CliReferenceTest {
                 .lines()
                 .forEach(line -> page.append(line.stripTrailing()).append('\n'));
         page.append("```\n");
-        new TreeMap<>(command.getSubcommands()).values().forEach(subcommand -> describe(subcommand, page));
+        new TreeMap<>(command.getSubcommands())
+                .values().stream()
+                        .filter(subcommand ->
+                                !subcommand.getCommandSpec().usageMessage().hidden())
+                        .forEach(subcommand -> describe(subcommand, page));
     }
 }

@@ -40,6 +40,12 @@ class CompletionCommandTest {
         assertThat(complete(script, "skep net ro")).containsExactly("rotate-keys");
         assertThat(complete(script, "skep certs renew --wi")).containsExactly("--within");
         assertThat(complete(script, "skep completion z")).containsExactly("zsh");
+        assertThat(complete(script, "skep re")).containsExactly("registry");
+        assertThat(complete(script, "skep node re")).containsExactly("rebalance");
+        assertThat(complete(script, "skep daemon c")).containsExactly("config");
+        assertThat(complete(script, "skep --con")).containsExactly("--context");
+        assertThat(complete(script, "skep --context home net ro")).containsExactly("rotate-keys");
+        assertThat(complete(script, "skep volume ls --fo")).containsExactly("--format");
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.skep.cli.access;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.JsonOnlyOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
@@ -33,6 +35,7 @@ import picocli.CommandLine.Spec;
                     + " has the admin role."
         },
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep access ls",
         mixinStandardHelpOptions = true)
 public final class AccessCommand implements Runnable {
     private static final String PATH = "/skep/access";
@@ -63,6 +66,7 @@ public final class AccessCommand implements Runnable {
     @Command(
             name = "enable",
             description = "Enable access control. Fails if it would lock you out.",
+            footer = "skep access enable",
             mixinStandardHelpOptions = true)
     private static final class Enable implements Callable<Integer> {
         private final CommandContext terminal;
@@ -86,6 +90,7 @@ public final class AccessCommand implements Runnable {
     @Command(
             name = "disable",
             description = "Disable access control: every certificate has the admin role again. Rules are kept.",
+            footer = "skep access disable",
             mixinStandardHelpOptions = true)
     private static final class Disable implements Callable<Integer> {
         private final CommandContext terminal;
@@ -113,6 +118,7 @@ public final class AccessCommand implements Runnable {
                 "The role applies to objects that match any --stack, --label or --node, or to the whole cluster if none"
                         + " is given."
             },
+            footer = {"skep access grant anna operator --stack shop", "skep access grant group:support viewer"},
             mixinStandardHelpOptions = true)
     private static final class Grant implements Callable<Integer> {
         private final CommandContext terminal;
@@ -185,6 +191,7 @@ public final class AccessCommand implements Runnable {
                 "Create a restricted API socket on every node, for example for a reverse proxy or a log viewer.",
                 "Remove it with \"skep access revoke socket:NAME\"."
             },
+            footer = "skep access socket traefik",
             mixinStandardHelpOptions = true)
     private static final class Socket implements Callable<Integer> {
         private final CommandContext terminal;
@@ -232,6 +239,7 @@ public final class AccessCommand implements Runnable {
                 "Remove all rules of a user or group, or permanently revoke a certificate.",
                 "Open connections that lose permissions are closed."
             },
+            footer = {"skep access revoke anna", "skep access revoke --certificate skep-certs/clients/anna/cert.pem"},
             mixinStandardHelpOptions = true)
     private static final class Revoke implements Callable<Integer> {
         private final CommandContext terminal;
@@ -276,9 +284,16 @@ public final class AccessCommand implements Runnable {
         }
     }
 
-    @Command(name = "ls", description = "List access rules.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "ls",
+            description = "List access rules.",
+            footer = "skep access ls",
+            mixinStandardHelpOptions = true)
     private static final class ListRules implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private DaemonClient daemon = new DaemonClient();
@@ -290,6 +305,11 @@ public final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             JsonView access = daemon.api().get(PATH);
+            if (format.isJson()) {
+                terminal.printJson(access);
+                return CommandLine.ExitCode.OK;
+            }
+
             terminal.out()
                     .println(
                             access.flag("Enabled")
@@ -328,9 +348,14 @@ public final class AccessCommand implements Runnable {
     @Command(
             name = "log",
             description = "Show a node's audit log, one JSON line per request.",
+            footer = "skep access log --user anna --tail 20",
             mixinStandardHelpOptions = true)
     private static final class Log implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        @SuppressWarnings("UnusedVariable")
+        private JsonOnlyOption format = new JsonOnlyOption();
 
         @Mixin
         private DaemonClient daemon = new DaemonClient();
@@ -366,12 +391,15 @@ public final class AccessCommand implements Runnable {
     @Command(
             name = "check",
             description = {
-                "Check whether a user may run a docker command, and show the matching rule. Exits with 1 if not.",
-                "Example: skep access check anna service rm shop_web"
+                "Check whether a user may run a docker command, and show the matching rule. Exits with 1 if not."
             },
+            footer = "skep access check anna service rm shop_web",
             mixinStandardHelpOptions = true)
     private static final class Check implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private DaemonClient daemon = new DaemonClient();
@@ -393,6 +421,11 @@ public final class AccessCommand implements Runnable {
         public Integer call() throws IOException {
             JsonView answer =
                     daemon.api().post(PATH + "/check", Map.of("Name", name, "Groups", groups, "Words", words));
+            if (format.isJson()) {
+                terminal.printJson(answer);
+                return answer.flag("Allowed") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+            }
+
             if (!answer.flag("Allowed")) {
                 terminal.out().println("no: " + JsonFields.message(answer, "Reason"));
                 return CommandLine.ExitCode.SOFTWARE;

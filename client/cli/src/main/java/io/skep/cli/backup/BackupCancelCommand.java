@@ -14,6 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "cancel",
         description = "End the running backups and checks, with their dump commands. Paused or stopped tasks continue.",
+        footer = "skep backup cancel shop_data",
         mixinStandardHelpOptions = true)
 final class BackupCancelCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -1,6 +1,7 @@
 package io.skep.cli.backup;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
@@ -16,9 +17,13 @@ import picocli.CommandLine.Mixin;
         name = "check",
         description =
                 "Verify the repository, read the next tenth of its data, and open the latest cluster state in it.",
+        footer = "skep backup check",
         mixinStandardHelpOptions = true)
 final class BackupCheckCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -30,6 +35,11 @@ final class BackupCheckCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView result = daemon.api().post(BackupCommand.PATH + "/check", Map.of());
+        if (format.isJson()) {
+            terminal.printJson(result);
+            return CommandLine.ExitCode.OK;
+        }
+
         terminal.out().println("The repository is consistent.");
         terminal.out()
                 .println("Part " + JsonFields.text(result, "Part") + " of " + JsonFields.text(result, "Parts")

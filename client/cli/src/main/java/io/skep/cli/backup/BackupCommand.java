@@ -3,6 +3,7 @@ package io.skep.cli.backup;
 import io.skep.backup.state.BackupContents;
 import io.skep.backup.state.StateBackup;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
@@ -10,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -22,8 +24,9 @@ import picocli.CommandLine.Spec;
 /** {@code skep backup}: creates and reads backups. */
 @Command(
         name = "backup",
-        description = "Back up the cluster state, volumes and the cluster registry.",
+        description = "Back up the cluster state, volumes and the registry, and restore a cluster.",
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep backup create cluster.age",
         mixinStandardHelpOptions = true)
 public final class BackupCommand implements Runnable {
     static final String PATH = "/skep/backup";
@@ -42,12 +45,26 @@ public final class BackupCommand implements Runnable {
                 .addSubcommand(new BackupRunCommand(terminal))
                 .addSubcommand(new BackupCancelCommand(terminal))
                 .addSubcommand(new BackupCheckCommand(terminal))
-                .addSubcommand(new BackupStatusCommand(terminal));
+                .addSubcommand(new BackupStatusCommand(terminal))
+                .addSubcommand(new RestoreCommand(terminal));
     }
 
     @Override
     public void run() {
         spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    private static Map<String, Object> json(StateBackup backup) {
+        List<Map<String, Object>> objects = BackupContents.of(backup.state()).stream()
+                .map(item -> JsonFields.object(
+                        Map.entry("Kind", item.kind()), Map.entry("Name", item.name()), Map.entry("ID", item.id())))
+                .toList();
+        return JsonFields.object(
+                Map.entry("ClusterID", backup.cluster().getId()),
+                Map.entry("CreatedAt", backup.createdAt().toString()),
+                Map.entry("ManagerID", backup.header().getManagerId()),
+                Map.entry("WithoutQuorum", backup.header().getWithoutQuorum()),
+                Map.entry("Objects", objects));
     }
 
     private static StateBackup read(Path file, BackupKeyOptions keys, CommandContext terminal) throws IOException {
@@ -58,9 +75,13 @@ public final class BackupCommand implements Runnable {
     @Command(
             name = "verify",
             description = "Check that a backup file decrypts and is complete. Needs no daemon.",
+            footer = "skep backup verify cluster.age --identity backup-key.txt",
             mixinStandardHelpOptions = true)
     private static final class Verify implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private BackupKeyOptions keys = new BackupKeyOptions();
@@ -75,6 +96,11 @@ public final class BackupCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             StateBackup backup = read(file, keys, terminal);
+            if (format.isJson()) {
+                terminal.printJson(json(backup));
+                return CommandLine.ExitCode.OK;
+            }
+
             terminal.out().println(file + " is valid: " + backup.origin());
             terminal.out().println(BackupContents.counts(backup.state()));
             return CommandLine.ExitCode.OK;
@@ -84,9 +110,13 @@ public final class BackupCommand implements Runnable {
     @Command(
             name = "ls",
             description = "List the objects in a backup file or, without FILE, the backups that a manager knows.",
+            footer = {"skep backup ls", "skep backup ls cluster.age"},
             mixinStandardHelpOptions = true)
     private static final class ListBackups implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private DaemonClient daemon = new DaemonClient();
@@ -108,6 +138,11 @@ public final class BackupCommand implements Runnable {
                 return CommandLine.ExitCode.OK;
             }
             StateBackup backup = read(file, keys, terminal);
+            if (format.isJson()) {
+                terminal.printJson(json(backup));
+                return CommandLine.ExitCode.OK;
+            }
+
             terminal.out().println("Backup of " + backup.origin());
             terminal.out().println("KIND         NAME");
             for (BackupContents.Item item : BackupContents.of(backup.state())) {
@@ -118,6 +153,12 @@ public final class BackupCommand implements Runnable {
 
         private void listBackups() throws IOException {
             JsonView local = daemon.api().get(PATH + "/files");
+            if (format.isJson()) {
+                Map<String, @Nullable Object> backups = local.fields();
+                backups.putAll(daemon.api().get(PATH + "/snapshots").fields());
+                terminal.printJson(backups);
+                return;
+            }
             terminal.out().println("TIME                  FILE ON THIS MANAGER");
             for (JsonView each : local.list("Files")) {
                 terminal.out().println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Path"));

@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
             "Set the restic repository for volumes, the registry and the cluster state, and their schedule.",
             "A missing repository is created. Settings that you omit keep their values."
         },
+        footer = "skep backup configure --repository /mnt/backup/skep --every 6h",
         mixinStandardHelpOptions = true)
 final class BackupConfigureCommand implements Callable<Integer> {
     private final CommandContext terminal;

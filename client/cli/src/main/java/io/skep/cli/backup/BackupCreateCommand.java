@@ -38,6 +38,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "create",
         description = "Write the cluster state to an encrypted file. Works on any manager, also without a quorum.",
+        footer = "skep backup create cluster.age",
         mixinStandardHelpOptions = true)
 final class BackupCreateCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -1,6 +1,7 @@
 package io.skep.cli.backup;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -20,9 +21,13 @@ import picocli.CommandLine.Parameters;
         name = "run",
         description =
                 "Back up all pinned and shared volumes, the registry and the cluster state to the repository now.",
+        footer = {"skep backup run", "skep backup run shop_data"},
         mixinStandardHelpOptions = true)
 final class BackupRunCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -37,6 +42,13 @@ final class BackupRunCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView response = daemon.api().post(BackupCommand.PATH + "/run", Map.of("Volumes", volumes));
+        if (format.isJson()) {
+            terminal.printJson(response);
+            return response.list("Steps").stream().noneMatch(step -> step.has("Error"))
+                    ? CommandLine.ExitCode.OK
+                    : CommandLine.ExitCode.SOFTWARE;
+        }
+
         int code = CommandLine.ExitCode.OK;
         for (JsonView step : response.list("Steps")) {
             String name = JsonFields.text(step, "Name");

@@ -1,6 +1,7 @@
 package io.skep.cli.backup;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -23,9 +24,13 @@ import picocli.CommandLine.Mixin;
             "Show the repository, the schedule, the latest results, and which mounts are backed up.",
             "Exits with 1 if a backup failed or is overdue."
         },
+        footer = "skep backup status",
         mixinStandardHelpOptions = true)
 final class BackupStatusCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -37,6 +42,14 @@ final class BackupStatusCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView status = daemon.api().get(BackupCommand.PATH);
+        int code = status.list("Steps").stream().noneMatch(step -> step.has("Error") || step.flag("Overdue"))
+                ? CommandLine.ExitCode.OK
+                : CommandLine.ExitCode.SOFTWARE;
+        if (format.isJson()) {
+            terminal.printJson(status);
+            return code;
+        }
+
         printSettings(terminal, status);
         List<JsonView> steps = status.list("Steps");
         int width = width(steps, "Name");
@@ -45,13 +58,12 @@ final class BackupStatusCommand implements Callable<Integer> {
             terminal.out().println();
             terminal.out().println(row.formatted("STEP", "LAST SUCCESS", "STATUS"));
         }
-        boolean healthy = true;
+
         for (JsonView step : steps) {
             boolean succeeded = step.has("LastSuccess");
             String problem = step.has("Error")
                     ? "failed: " + JsonFields.text(step, "Error")
                     : step.flag("Overdue") ? "overdue" : "";
-            healthy &= problem.isEmpty();
             String state =
                     step.flag("Running") ? "running" : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
             terminal.out()
@@ -65,7 +77,7 @@ final class BackupStatusCommand implements Callable<Integer> {
             // Skep 0.2 only warns.
             ResponseText.printWarnings(terminal, status);
         }
-        return healthy ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        return code;
     }
 
     private void printMounts(List<JsonView> mounts) {

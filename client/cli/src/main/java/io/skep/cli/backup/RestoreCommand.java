@@ -6,6 +6,7 @@ import io.skep.backup.age.AgePassphrase;
 import io.skep.backup.state.StateBackup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
@@ -32,13 +33,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep restore}: makes a node the first manager of a cluster that is restored from a backup. */
+/** {@code skep backup restore}: makes a node the first manager of a cluster that is restored from a backup. */
 @Command(
         name = "restore",
         description = "Restore a cluster from a backup, with this node as its only manager.",
+        footer = {
+            "skep backup restore cluster.age --advertise-addr 192.168.1.11 --dry-run",
+            "skep backup restore --repository /mnt/backup/skep --volumes"
+        },
         mixinStandardHelpOptions = true)
 public final class RestoreCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -105,6 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        format.requireDryRunForJson(dryRun);
         Map<String, String> repository = repositoryOptions.read(terminal, false);
         if ((file == null) == (repository == null)) {
             throw new IOException("name either a backup file or a --repository");
@@ -160,6 +169,11 @@ public final class RestoreCommand implements Callable<Integer> {
         request.addParam("dataPathAddr", dataPathAddress);
         request.addParam("waitSeconds", Long.toString(workerTimeout.toSeconds()));
         JsonView result = daemon.api().upload(request.toString(), content);
+        if (format.isJson()) {
+            terminal.printJson(result);
+            return;
+        }
+
         terminal.out().println("Backup of " + backup.origin());
         JsonFields.texts(result, "Changes").forEach(line -> terminal.out().println("  " + line));
         ResponseText.printWarnings(terminal, result);

@@ -7,6 +7,8 @@ import io.skep.certs.api.CertificateOptions;
 import io.skep.certs.api.HostAddress;
 import io.skep.certs.api.HostsFile;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.JsonFields;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -34,6 +37,7 @@ import picocli.CommandLine.Spec;
         name = "certs",
         description = "Manage TLS certificates for the Docker API (port 2376).",
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep certs init --passphrase",
         mixinStandardHelpOptions = true)
 public final class CertsCommand implements Runnable {
     private static final String PASSPHRASE_VARIABLE = "SKEP_CA_PASSPHRASE";
@@ -164,7 +168,11 @@ public final class CertsCommand implements Runnable {
     }
 
     /** Creates the CA. */
-    @Command(name = "init", description = "Create the certificate authority (CA).", mixinStandardHelpOptions = true)
+    @Command(
+            name = "init",
+            description = "Create the certificate authority (CA).",
+            footer = "skep certs init --passphrase",
+            mixinStandardHelpOptions = true)
     private static final class Init implements Callable<Integer> {
         private final CommandContext terminal;
 
@@ -224,7 +232,11 @@ public final class CertsCommand implements Runnable {
     }
 
     /** Issues a server certificate. */
-    @Command(name = "server", description = "Issue a server certificate for one host.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "server",
+            description = "Issue a server certificate for one host.",
+            footer = "skep certs server oak --address 192.168.1.11",
+            mixinStandardHelpOptions = true)
     private static final class Server implements Callable<Integer> {
         private final CommandContext terminal;
 
@@ -266,6 +278,7 @@ public final class CertsCommand implements Runnable {
     @Command(
             name = "client",
             description = "Issue a client certificate for a user or an application.",
+            footer = "skep certs client anna --group support",
             mixinStandardHelpOptions = true)
     private static final class Client implements Callable<Integer> {
         private final CommandContext terminal;
@@ -327,6 +340,7 @@ public final class CertsCommand implements Runnable {
                 "Issue server and client certificates for a list of hosts, one directory per host.",
                 "HOSTS_FILE has one line per host: NAME ADDRESS [ADDRESS...]; # starts a comment."
             },
+            footer = "skep certs fleet hosts.txt",
             mixinStandardHelpOptions = true)
     private static final class Fleet implements Callable<Integer> {
         private final CommandContext terminal;
@@ -363,11 +377,18 @@ public final class CertsCommand implements Runnable {
     }
 
     /** Lists certificates. */
-    @Command(name = "show", description = "List certificates and their expiry dates.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "show",
+            description = "List certificates and their expiry dates.",
+            footer = "skep certs show",
+            mixinStandardHelpOptions = true)
     private static final class Show implements Callable<Integer> {
         private static final String ROW = "%-24s %-9s %-10s %9s  %s";
 
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private DirectoryOptions place = new DirectoryOptions();
@@ -380,6 +401,12 @@ public final class CertsCommand implements Runnable {
         public Integer call() throws CredentialException, IOException {
             Instant now = terminal.clock().instant();
             List<CertificateDirectory.Entry> entries = place.open(terminal).list();
+            if (format.isJson()) {
+                terminal.printJson(
+                        entries.stream().map(entry -> json(entry, now)).toList());
+                return CommandLine.ExitCode.OK;
+            }
+
             terminal.out().println(ROW.formatted("NAME", "KIND", "EXPIRES", "DAYS LEFT", "ADDRESSES"));
             for (CertificateDirectory.Entry entry : entries) {
                 long days = Duration.between(now, entry.notAfter()).toDays();
@@ -403,6 +430,7 @@ public final class CertsCommand implements Runnable {
                 "Renew the named certificates, or all that expire soon. Names and addresses are kept.",
                 "The CA is renewed only when named: skep certs renew ca"
             },
+            footer = "skep certs renew --within 60",
             mixinStandardHelpOptions = true)
     private static final class Renew implements Callable<Integer> {
         private final CommandContext terminal;
@@ -467,5 +495,15 @@ public final class CertsCommand implements Runnable {
 
     private static String day(Instant instant) {
         return LocalDate.ofInstant(instant, ZoneOffset.UTC).toString();
+    }
+
+    private static Map<String, Object> json(CertificateDirectory.Entry entry, Instant now) {
+        return JsonFields.object(
+                Map.entry("Name", entry.name()),
+                Map.entry("Kind", entry.kind().name().toLowerCase(Locale.ROOT)),
+                Map.entry("File", entry.file().toString()),
+                Map.entry("ExpiresAt", entry.notAfter().toString()),
+                Map.entry("Expired", entry.notAfter().isBefore(now)),
+                Map.entry("Addresses", entry.addresses()));
     }
 }

@@ -36,6 +36,7 @@ import picocli.CommandLine.Parameters;
             "Take over a running Docker swarm: replace Docker with Skep on its managers, one at a time.",
             "Workers keep Docker, and their containers do not restart. Run it again to finish an interrupted run."
         },
+        footer = "skep cluster adopt oak elm ash --dry-run",
         mixinStandardHelpOptions = true)
 final class ClusterAdoptCommand implements Callable<Integer> {
     private static final String UNLOCK_VARIABLE = "SKEP_UNLOCK_KEY";

@@ -20,6 +20,7 @@ import picocli.CommandLine.Mixin;
             "Install, secure, join and upgrade the hosts, and test the cluster.",
             "All hosts are checked first. It is safe to repeat, and finishes an interrupted run."
         },
+        footer = {"skep cluster apply", "skep cluster apply --file lab.yaml --prune"},
         mixinStandardHelpOptions = true)
 final class ClusterApplyCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -11,6 +11,7 @@ import picocli.CommandLine.Spec;
         name = "cluster",
         description = "Install, change and upgrade a cluster from the file cluster.yaml, over ssh.",
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep cluster init oak elm pi@192.168.1.13",
         mixinStandardHelpOptions = true)
 public final class ClusterCommand implements Runnable {
     @Spec

@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
             "Probe the hosts and write the cluster file. Changes nothing on them.",
             "Hosts that run Docker keep it and become workers. The first three others become managers."
         },
+        footer = "skep cluster init oak elm pi@192.168.1.13",
         mixinStandardHelpOptions = true)
 final class ClusterInitCommand implements Callable<Integer> {
     private final CommandContext terminal;

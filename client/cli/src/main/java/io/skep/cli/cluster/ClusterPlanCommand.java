@@ -1,12 +1,16 @@
 package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.JsonFields;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.ssh.SshClient;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -16,9 +20,13 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "plan",
         description = "Check the hosts, and print what apply would change. Changes nothing.",
+        footer = "skep cluster plan",
         mixinStandardHelpOptions = true)
 final class ClusterPlanCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -33,16 +41,32 @@ final class ClusterPlanCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Inventory inventory = InventoryReader.read(options.file());
-        ClusterProgress progress = new ClusterProgress(terminal);
+        ClusterProgress progress = new ClusterProgress(format.isJson() ? terminal.withOutputOnError() : terminal);
         try (SshClient ssh = options.ssh();
                 ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {
             ClusterPlan plan = planOptions
                     .provisioner(terminal, options.file(), inventory, hosts, progress)
                     .plan();
-            progress.print(plan);
+            if (format.isJson()) {
+                terminal.escaping().printJson(json(plan));
+            } else {
+                progress.print(plan);
+            }
             return progress.printFailures(plan.failed()) || !plan.problems().isEmpty()
                     ? CommandLine.ExitCode.SOFTWARE
                     : CommandLine.ExitCode.OK;
         }
+    }
+
+    private static Map<String, Object> json(ClusterPlan plan) {
+        List<Map<String, Object>> failures = plan.failed().entrySet().stream()
+                .map(failure -> JsonFields.object(
+                        Map.entry("Host", failure.getKey().name()), Map.entry("Error", failure.getValue())))
+                .toList();
+        return JsonFields.object(
+                Map.entry("Changes", plan.changes()),
+                Map.entry("Warnings", plan.warnings()),
+                Map.entry("Problems", plan.problems()),
+                Map.entry("Failures", failures));
     }
 }

@@ -24,6 +24,7 @@ import picocli.CommandLine.Option;
             "Delete the cluster with its services and secrets, and uninstall Skep from the hosts in the file.",
             "Docker Engines leave the swarm and get their own configuration back. Volumes are kept."
         },
+        footer = "skep cluster reset --file lab.yaml",
         mixinStandardHelpOptions = true)
 final class ClusterResetCommand implements Callable<Integer> {
     private final CommandContext terminal;

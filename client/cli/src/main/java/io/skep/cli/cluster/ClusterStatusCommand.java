@@ -1,7 +1,9 @@
 package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.JsonFields;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.inventory.Inventory;
@@ -13,6 +15,7 @@ import io.skep.provision.ssh.SshClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -23,11 +26,15 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "status",
         description = "Show the state of each host. Exits with 1 unless all are ready.",
+        footer = "skep cluster status",
         mixinStandardHelpOptions = true)
 final class ClusterStatusCommand implements Callable<Integer> {
     private static final String READY = "ready";
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -67,8 +74,12 @@ final class ClusterStatusCommand implements Callable<Integer> {
             unlisted.forEach(
                     node -> rows.add(List.of("", node.hostname(), role(node), node.version(), "not in the file")));
         }
-        rows.addFirst(List.of("HOST", "NODE", "ROLE", "ENGINE", "STATUS"));
-        TextTable.lines(rows).forEach(terminal.out()::println);
+        if (format.isJson()) {
+            terminal.printJson(rows.stream().map(ClusterStatusCommand::json).toList());
+        } else {
+            rows.addFirst(List.of("HOST", "NODE", "ROLE", "ENGINE", "STATUS"));
+            TextTable.lines(rows).forEach(terminal.out()::println);
+        }
         new ClusterProgress(terminal).printFailures(observed.failed());
         return ready ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
@@ -91,5 +102,14 @@ final class ClusterStatusCommand implements Callable<Integer> {
             return "locked";
         }
         return facts.isMember() && observed.cluster() == null ? "no leader" : "not joined";
+    }
+
+    private static Map<String, Object> json(List<String> row) {
+        return JsonFields.object(
+                Map.entry("Host", row.get(0)),
+                Map.entry("Node", row.get(1)),
+                Map.entry("Role", row.get(2)),
+                Map.entry("Engine", row.get(3)),
+                Map.entry("Status", row.get(4)));
     }
 }

@@ -85,4 +85,9 @@ public record CommandContext(
     public void printJson(Object document) {
         out.println(JsonText.compactWithoutNulls(document instanceof JsonView view ? view.fields() : document));
     }
+
+    /** Returns a context that prints everything on standard error, to keep progress out of JSON output. */
+    public CommandContext withOutputOnError() {
+        return new CommandContext(err, err, environment, clock, secrets);
+    }
 }

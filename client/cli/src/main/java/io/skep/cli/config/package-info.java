@@ -1,4 +1,4 @@
-/** {@code skep config}: the configs of services, and the configuration of skepd. */
+/** {@code skep config}: the configs of services. */
 @NullMarked
 package io.skep.cli.config;
 

@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
             "Serve the web dashboard on localhost until you press Ctrl-C.",
             "The dashboard uses the same connection and permissions as the docker CLI."
         },
+        footer = "skep dashboard --port 8080",
         mixinStandardHelpOptions = true)
 public final class DashboardCommand implements Callable<Integer> {
     private static final int PORT_MAX = 65535;

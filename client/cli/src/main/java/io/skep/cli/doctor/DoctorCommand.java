@@ -1,6 +1,8 @@
 package io.skep.cli.doctor;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.JsonFields;
 import io.skep.config.Configuration;
 import io.skep.config.DaemonArguments;
 import io.skep.config.HostEnvironment;
@@ -14,9 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Unmatched;
 
 /** {@code skep doctor}: checks that this host meets Skep's requirements and suggests fixes. */
@@ -27,12 +32,16 @@ import picocli.CommandLine.Unmatched;
             "Checks the kernel, memory limits, binaries, clock, ports, firewall, MTU, certificates, disk, Java and node"
                     + " conditions. skepd need not be running. Without root, it cannot see other users' processes and"
                     + " files. Exits with 1 if a problem prevents Skep from running.",
-            "Accepts the options of skepd. Example: skep doctor --config-file FILE"
+            "Accepts the options of skepd."
         },
-        customSynopsis = "skep doctor [SKEPD_OPTIONS]",
+        customSynopsis = "skep doctor [--format=FORMAT] [SKEPD_OPTIONS]",
+        footer = "skep doctor --config-file daemon.json",
         mixinStandardHelpOptions = true)
 public final class DoctorCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Unmatched
     private List<String> flags = new ArrayList<>();
@@ -71,7 +80,11 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private int print(List<DoctorFinding> findings) {
-        findings.forEach(terminal.out()::println);
+        if (format.isJson()) {
+            terminal.printJson(findings.stream().map(DoctorCommand::json).toList());
+        } else {
+            findings.forEach(terminal.out()::println);
+        }
         return findings.stream().anyMatch(each -> each.level() == DoctorFinding.Level.FAIL)
                 ? CommandLine.ExitCode.SOFTWARE
                 : CommandLine.ExitCode.OK;
@@ -97,5 +110,13 @@ public final class DoctorCommand implements Callable<Integer> {
                         "java",
                         what + ", without the AOT cache for faster startup",
                         "run bin/lib/train in Skep's installation directory");
+    }
+
+    private static Map<String, Object> json(DoctorFinding finding) {
+        return JsonFields.object(
+                Map.entry("Level", finding.level().name().toLowerCase(Locale.ROOT)),
+                Map.entry("Subject", finding.subject()),
+                Map.entry("Message", finding.message()),
+                Map.entry("Fix", finding.fix()));
     }
 }

@@ -3,11 +3,12 @@ package io.skep.cli.engine;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the fields of a JSON response as printable text. */
+/** Reads the fields of a JSON response as printable text, and builds the objects of {@code --format json}. */
 public final class JsonFields {
     private JsonFields() {}
 
@@ -35,5 +36,15 @@ public final class JsonFields {
         return object.get(key) instanceof List<?> list
                 ? list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList()
                 : List.of();
+    }
+
+    /** Builds a JSON object whose fields keep their order. */
+    @SafeVarargs
+    public static Map<String, Object> object(Map.Entry<String, ?>... fields) {
+        Map<String, Object> object = new LinkedHashMap<>();
+        for (Map.Entry<String, ?> field : fields) {
+            object.put(field.getKey(), field.getValue());
+        }
+        return object;
     }
 }

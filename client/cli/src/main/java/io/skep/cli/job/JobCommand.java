@@ -17,6 +17,7 @@ import picocli.CommandLine.Spec;
             "A job with the label io.skep.schedule runs on that schedule."
         },
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep job ls",
         mixinStandardHelpOptions = true)
 public final class JobCommand implements Runnable {
     static final String PATH = "/skep/jobs";

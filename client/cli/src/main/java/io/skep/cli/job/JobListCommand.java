@@ -1,6 +1,7 @@
 package io.skep.cli.job;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ls",
         description = {"List jobs, or the kept runs of one job.", "Times are in each job's time zone."},
+        footer = {"skep job ls", "skep job ls report"},
         mixinStandardHelpOptions = true)
 final class JobListCommand implements Callable<Integer> {
     private static final String NONE = "-";
@@ -34,12 +36,15 @@ final class JobListCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
+    private FormatOption format = new FormatOption();
+
+    @Mixin
     private DaemonClient daemon = new DaemonClient();
 
     @Parameters(arity = "0..1", paramLabel = "JOB", description = "Name or ID of a job")
     private @Nullable String name;
 
-    @Option(names = "--json", description = "Print the daemon's response as JSON")
+    @Option(names = "--json", hidden = true, description = "Former spelling of --format json")
     private boolean json;
 
     JobListCommand(CommandContext terminal) {
@@ -49,7 +54,7 @@ final class JobListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView response = daemon.api().get(name == null ? JobCommand.PATH : JobCommand.path(name));
-        if (json) {
+        if (json || format.isJson()) {
             terminal.printJson(response);
         } else {
 

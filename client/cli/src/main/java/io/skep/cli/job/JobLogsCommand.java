@@ -19,6 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "logs",
         description = {"Print the logs of one run of a job.", "To follow all runs, use docker service logs -f."},
+        footer = "skep job logs report --run 3",
         mixinStandardHelpOptions = true)
 final class JobLogsCommand implements Callable<Integer> {
     private static final Set<String> NOT_STARTED =

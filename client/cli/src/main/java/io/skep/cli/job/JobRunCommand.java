@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
             "Run a job now, wait for it and print its logs.",
             "Exits with 1 unless the run succeeds. Interrupting the command does not stop the run."
         },
+        footer = "skep job run report",
         mixinStandardHelpOptions = true)
 final class JobRunCommand implements Callable<Integer> {
     private static final Duration POLL_MIN = Duration.ofMillis(250);

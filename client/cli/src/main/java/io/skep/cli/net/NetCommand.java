@@ -1,6 +1,7 @@
 package io.skep.cli.net;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
@@ -23,6 +24,7 @@ import picocli.CommandLine.Spec;
         name = "net",
         description = "Check a node's networking and rotate network encryption keys.",
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep net check --wait 30",
         mixinStandardHelpOptions = true)
 public final class NetCommand implements Runnable {
     @Spec
@@ -50,9 +52,13 @@ public final class NetCommand implements Runnable {
                         + " the ports and tunnels to other nodes, and prints firewall rules for those that are blocked.",
                 "Exits with 1 if it finds a problem."
             },
+            footer = "skep net check --wait 30",
             mixinStandardHelpOptions = true)
     private static final class Check implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private DaemonClient daemon = new DaemonClient();
@@ -70,7 +76,12 @@ public final class NetCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            return print(daemon.api().get("/skep/network/check?scope=all&wait=" + waitSeconds), terminal.out());
+            JsonView response = daemon.api().get("/skep/network/check?scope=all&wait=" + waitSeconds);
+            if (format.isJson()) {
+                terminal.printJson(response);
+                return isHealthy(response) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+            }
+            return print(response, terminal.out());
         }
     }
 
@@ -83,6 +94,7 @@ public final class NetCommand implements Runnable {
                         + " automatically every 12 hours. If a node is lost or stolen, remove it from the cluster"
                         + " and run this command three times, one minute apart, to retire every key that it knew."
             },
+            footer = "skep net rotate-keys",
             mixinStandardHelpOptions = true)
     private static final class RotateKeys implements Callable<Integer> {
         @Mixin
@@ -99,7 +111,7 @@ public final class NetCommand implements Runnable {
     static int print(JsonView response, PrintWriter out) {
         List<JsonView> differences = response.list("Differences");
         List<JsonView> paths = response.list("Paths");
-        if (differences.isEmpty() && paths.isEmpty()) {
+        if (isHealthy(response)) {
             out.println("No network problems found on this node.");
             return CommandLine.ExitCode.OK;
         }
@@ -118,5 +130,9 @@ public final class NetCommand implements Runnable {
             out.println("  > " + String.join("\n      ", fix));
         });
         return CommandLine.ExitCode.SOFTWARE;
+    }
+
+    private static boolean isHealthy(JsonView response) {
+        return response.list("Differences").isEmpty() && response.list("Paths").isEmpty();
     }
 }

@@ -9,8 +9,9 @@ import picocli.CommandLine.Spec;
 /** {@code skep node}: what the docker CLI lacks for nodes. */
 @Command(
         name = "node",
-        description = "Preview drains, and set how the cluster reacts to nodes that come and go.",
+        description = "Rebalance tasks, preview drains, and set how the cluster reacts to nodes that come and go.",
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep node rebalance --dry-run",
         mixinStandardHelpOptions = true)
 public final class NodeCommand implements Runnable {
     @Spec
@@ -21,7 +22,8 @@ public final class NodeCommand implements Runnable {
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new NodeCommand())
                 .addSubcommand(new NodePolicyCommand(terminal))
-                .addSubcommand(new NodePreviewDrainCommand(terminal));
+                .addSubcommand(new NodePreviewDrainCommand(terminal))
+                .addSubcommand(new RebalanceCommand(terminal));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.skep.cli.node;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.DurationText;
@@ -26,11 +27,15 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "policy",
         description = "Show or set automatic rebalancing and the removal of workers that stay down.",
+        footer = "skep node policy --auto-rebalance on --remove-down-after 7d",
         mixinStandardHelpOptions = true)
 final class NodePolicyCommand implements Callable<Integer> {
     private static final String PATH = "/skep/node-policy";
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -67,6 +72,11 @@ final class NodePolicyCommand implements Callable<Integer> {
         Map<String, Object> changes = changes();
         JsonView policy =
                 changes.isEmpty() ? daemon.api().get(PATH) : daemon.api().post(PATH, changes);
+        if (format.isJson()) {
+            terminal.printJson(policy);
+            return CommandLine.ExitCode.OK;
+        }
+
         terminal.out().println("auto-rebalance: " + (policy.flag("AutoRebalance") ? "on" : "off"));
         terminal.out().println("rebalance-delay: " + duration(policy.number("RebalanceDelay")));
         terminal.out().println("remove-down-after: " + duration(policy.number("RemoveDownAfter")));

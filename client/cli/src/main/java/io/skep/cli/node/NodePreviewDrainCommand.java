@@ -1,6 +1,7 @@
 package io.skep.cli.node;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -19,9 +20,13 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "preview-drain",
         description = "Show which tasks and volumes a drain of a node would move, and which would stay.",
+        footer = "skep node preview-drain oak",
         mixinStandardHelpOptions = true)
 final class NodePreviewDrainCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -39,6 +44,11 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
             throw new IOException("invalid node name \"" + node + "\"; see \"docker node ls\"");
         }
         JsonView preview = daemon.api().get("/skep/nodes/" + ApiRequest.encode(node) + "/drain");
+        if (format.isJson()) {
+            terminal.printJson(preview);
+            return CommandLine.ExitCode.OK;
+        }
+
         List<List<String>> tasks = new ArrayList<>(List.of(List.of("TASK", "ACTION", "TO", "REASON")));
         for (JsonView task : preview.list("Tasks")) {
             tasks.add(List.of(

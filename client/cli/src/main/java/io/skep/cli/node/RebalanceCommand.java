@@ -1,6 +1,7 @@
 package io.skep.cli.node;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code skep rebalance}: shows the plan, and starts, follows or cancels a rebalance. */
+/** {@code skep node rebalance}: shows the plan, and starts, follows or cancels a rebalance. */
 @Command(
         name = "rebalance",
         description = {
@@ -30,12 +31,16 @@ import picocli.CommandLine.Spec;
             "Tasks move one at a time, and each stops only when its replacement runs. Tasks with data on their node stay."
                     + " The rebalance continues if this command is interrupted; repeat the command to follow it again."
         },
+        footer = "skep node rebalance --dry-run",
         mixinStandardHelpOptions = true)
 public final class RebalanceCommand implements Callable<Integer> {
     private static final String PATH = "/skep/rebalance";
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(500), 2);
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -60,6 +65,7 @@ public final class RebalanceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        format.requireDryRunForJson(dryRun);
         if (Stream.of(dryRun, detach, cancel).filter(given -> given).count() > 1) {
             throw new ParameterException(spec.commandLine(), "specify only one of --dry-run, --detach and --cancel");
         }
@@ -72,6 +78,11 @@ public final class RebalanceCommand implements Callable<Integer> {
         JsonView run = daemon.api().get(PATH);
         if (dryRun || !isRunning(run)) {
             JsonView plan = daemon.api().get(PATH + "/plan");
+            if (format.isJson()) {
+                terminal.printJson(plan);
+                return CommandLine.ExitCode.OK;
+            }
+
             print(plan);
             if (dryRun || plan.list("Moves").isEmpty()) {
                 return CommandLine.ExitCode.OK;

@@ -1,6 +1,7 @@
 package io.skep.cli.registry;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.ByteSizes;
@@ -28,6 +29,7 @@ import picocli.CommandLine.Spec;
                     + " every manager stores all its images."
         },
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep registry up --pull-through docker.io",
         mixinStandardHelpOptions = true)
 public final class RegistryCommand implements Runnable {
     private static final String PATH = "/skep/registry";
@@ -51,7 +53,11 @@ public final class RegistryCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    @Command(name = "up", description = "Enable the registry, or change its settings.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "up",
+            description = "Enable the registry, or change its settings.",
+            footer = "skep registry up --pull-through docker.io",
+            mixinStandardHelpOptions = true)
     private static final class Up implements Callable<Integer> {
         private final CommandContext terminal;
 
@@ -102,6 +108,7 @@ public final class RegistryCommand implements Runnable {
     @Command(
             name = "down",
             description = "Disable the registry. Its images are kept unless you pass --all.",
+            footer = "skep registry down",
             mixinStandardHelpOptions = true)
     private static final class Down implements Callable<Integer> {
         private final CommandContext terminal;
@@ -127,9 +134,13 @@ public final class RegistryCommand implements Runnable {
     @Command(
             name = "ls",
             description = "List images and the number of managers that store each.",
+            footer = "skep registry ls",
             mixinStandardHelpOptions = true)
     private static final class ListImages implements Callable<Integer> {
         private final CommandContext terminal;
+
+        @Mixin
+        private FormatOption format = new FormatOption();
 
         @Mixin
         private DaemonClient daemon = new DaemonClient();
@@ -141,6 +152,11 @@ public final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             JsonView registry = daemon.api().get(PATH);
+            if (format.isJson()) {
+                terminal.printJson(registry);
+                return CommandLine.ExitCode.OK;
+            }
+
             List<JsonView> images = registry.list("Images");
             String managers = JsonFields.text(registry, "Managers");
             terminal.out()
@@ -172,6 +188,7 @@ public final class RegistryCommand implements Runnable {
     @Command(
             name = "rm",
             description = "Remove images by tag (app:1), or by digest with all their tags (app@sha256:…).",
+            footer = "skep registry rm app:1",
             mixinStandardHelpOptions = true)
     private static final class Remove implements Callable<Integer> {
         private final CommandContext terminal;

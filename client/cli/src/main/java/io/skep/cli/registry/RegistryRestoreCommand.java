@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "restore",
         description = "Load the images that the registry lists, but has lost, from the backup repository.",
+        footer = "skep registry restore --at 36h",
         mixinStandardHelpOptions = true)
 public final class RegistryRestoreCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -2,6 +2,7 @@ package io.skep.cli.secret;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
@@ -35,6 +36,10 @@ final class RotateCommand implements Callable<Integer> {
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(500), 2);
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
     private final String kind;
     private final InputStream standardInput;
 
@@ -70,6 +75,7 @@ final class RotateCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        format.requireDryRunForJson(dryRun);
         String path = SecretCommand.path(kind, name);
         Map<String, Object> request =
                 new HashMap<>(Map.of("Data", Base64.getEncoder().encodeToString(read()), "DryRun", dryRun));
@@ -77,6 +83,11 @@ final class RotateCommand implements Callable<Integer> {
             request.put("Timeout", TimeUnit.NANOSECONDS.convert(timeout));
         }
         JsonView response = daemon.api().post(path + "/rotate", request);
+        if (format.isJson()) {
+            terminal.printJson(response);
+            return CommandLine.ExitCode.OK;
+        }
+
         String version = "Version " + JsonFields.text(response, "Version") + " of " + kind + " "
                 + JsonFields.text(response, "Name");
         boolean changed = response.flag("Changed");

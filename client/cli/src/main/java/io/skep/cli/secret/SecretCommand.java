@@ -13,6 +13,7 @@ import picocli.CommandLine.Spec;
         name = "secret",
         description = "Rotate secrets. To create, list and remove them, use the docker CLI.",
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep secret rotate db_password password.txt",
         mixinStandardHelpOptions = true)
 public final class SecretCommand implements Runnable {
     @Spec
@@ -36,11 +37,13 @@ public final class SecretCommand implements Runnable {
                 .description(
                         "Replace the content of a " + kind + " and update the services that use it.",
                         "The name and the path in the containers stay the same. If one service fails to update, all are"
-                                + " rolled back. The rotation continues if this command is interrupted; repeat the command to follow it again.");
+                                + " rolled back. The rotation continues if this command is interrupted; repeat the command to follow it again.")
+                .footer("skep " + kind + " rotate shop_settings settings.json");
         CommandLine versions = new CommandLine(new VersionsCommand(terminal, kind));
         versions.getCommandSpec()
                 .usageMessage()
-                .description("List the versions of a " + kind + " and the services that use them.");
+                .description("List the versions of a " + kind + " and the services that use them.")
+                .footer("skep " + kind + " versions shop_settings");
         return parent.addSubcommand(rotate).addSubcommand(versions);
     }
 

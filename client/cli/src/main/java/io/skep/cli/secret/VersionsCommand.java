@@ -1,6 +1,7 @@
 package io.skep.cli.secret;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -18,6 +19,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "versions", mixinStandardHelpOptions = true)
 final class VersionsCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
     private final String kind;
 
     @Mixin
@@ -34,6 +39,11 @@ final class VersionsCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView response = daemon.api().get(SecretCommand.path(kind, name) + "/versions");
+        if (format.isJson()) {
+            terminal.printJson(response);
+            return CommandLine.ExitCode.OK;
+        }
+
         List<List<String>> rows = new ArrayList<>(List.of(List.of("VERSION", "ID", "CREATED", "STATUS", "SERVICES")));
         for (JsonView version : response.list("Versions")) {
             List<String> services = version.list("Services").stream()

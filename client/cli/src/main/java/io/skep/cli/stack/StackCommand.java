@@ -11,6 +11,7 @@ import picocli.CommandLine.Spec;
         name = "stack",
         description = {"Deploy and manage Compose files.", "The result is an ordinary stack, also for docker stack."},
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep stack deploy",
         mixinStandardHelpOptions = true)
 public final class StackCommand implements Runnable {
     @Spec

@@ -1,8 +1,10 @@
 package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.spec.DeployedStack;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -16,9 +18,13 @@ import picocli.CommandLine.Option;
             "Print the merged Compose files with their variables replaced, and check their keys.",
             "Needs no cluster. Fails if a key prevents the deployment."
         },
+        footer = "skep stack config -c compose.yaml",
         mixinStandardHelpOptions = true)
 final class StackConfigCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private StackFileOptions files = new StackFileOptions();
@@ -37,7 +43,7 @@ final class StackConfigCommand implements Callable<Integer> {
         return StackFindings.report(terminal.err(), diagnostics -> {
             ComposeProject project = files.load(terminal.environment(), diagnostics);
             if (!quiet) {
-                terminal.out().print(project.toYaml());
+                terminal.out().print(format.isJson() ? JsonText.compact(project.document()) + "\n" : project.toYaml());
                 terminal.out().flush();
             }
             var _ = files.convert(project, DeployedStack.NONE, diagnostics);

@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
             "Create or update a stack from Compose files, and wait until it runs.",
             "Validates everything first, updates only the objects that changed, and rolls back an update that fails."
         },
+        footer = {"skep stack deploy", "skep stack deploy shop -c compose.yaml -c production.yaml --prune"},
         mixinStandardHelpOptions = true)
 final class StackDeployCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -3,6 +3,8 @@ package io.skep.cli.stack;
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.JsonFields;
 import io.skep.compose.deploy.DiffRedactor;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
@@ -15,6 +17,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,12 +27,16 @@ import picocli.CommandLine.Option;
 @Command(
         name = "diff",
         description = "Show what deploy would change, and which tasks it would restart.",
+        footer = "skep stack diff shop --exit-code",
         mixinStandardHelpOptions = true)
 final class StackDiffCommand implements Callable<Integer> {
     private static final int TASKS_SHOWN_MAX = 10;
     private static final int VALUE_LENGTH_MAX = 300;
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private StackFileOptions files = new StackFileOptions();
@@ -74,11 +81,18 @@ final class StackDiffCommand implements Callable<Integer> {
         List<StackChange> changes = plan.changes().stream()
                 .filter(change -> change.action() != Action.UNCHANGED)
                 .toList();
+        int code = exitCode && !changes.isEmpty() ? 1 : 0;
+        if (format.isJson()) {
+            terminal.printJson(changes.stream()
+                    .map(change -> json(change, comparison.redactor()))
+                    .toList());
+            return code;
+        }
         changes.forEach(change -> print(change, comparison.redactor(), terminal.out()));
         if (changes.isEmpty()) {
             terminal.out().println("Stack " + plan.name() + " is up to date.");
         }
-        return exitCode && !changes.isEmpty() ? 1 : 0;
+        return code;
     }
 
     private static String shortened(String value) {
@@ -106,5 +120,21 @@ final class StackDiffCommand implements Callable<Integer> {
         } else if (change.kind().equals("service") && change.action() == Action.UPDATE) {
             out.println("  restarts no running task");
         }
+    }
+
+    private static Map<String, Object> json(StackChange change, DiffRedactor redactor) {
+        List<Map<String, Object>> fields = change.fields().stream()
+                .map(redactor::redact)
+                .map(field -> JsonFields.object(
+                        Map.entry("Path", field.path()),
+                        Map.entry("Before", field.before()),
+                        Map.entry("After", field.after())))
+                .toList();
+        return JsonFields.object(
+                Map.entry("Action", change.action().name().toLowerCase(Locale.ROOT)),
+                Map.entry("Kind", change.kind()),
+                Map.entry("Name", change.name()),
+                Map.entry("Fields", fields),
+                Map.entry("RestartedTasks", change.restartedTasks()));
     }
 }

@@ -18,7 +18,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code skep stack ls}: lists the stacks. */
-@Command(name = "ls", description = "List stacks, with their running tasks and ports.", mixinStandardHelpOptions = true)
+@Command(
+        name = "ls",
+        description = "List stacks, with their running tasks and ports.",
+        footer = "skep stack ls",
+        mixinStandardHelpOptions = true)
 final class StackListCommand implements Callable<Integer> {
     private final CommandContext terminal;
 

@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
             "Remove the services, secrets, configs and networks of stacks, and wait until their tasks have stopped.",
             "Volumes are kept."
         },
+        footer = "skep stack rm shop",
         mixinStandardHelpOptions = true)
 final class StackRemoveCommand implements Callable<Integer> {
     private final CommandContext terminal;

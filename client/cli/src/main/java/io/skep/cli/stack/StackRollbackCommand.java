@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
             "Return a stack's services, shipped files, secrets and configs to the previous deploy.",
             "The data in volumes stays as it is."
         },
+        footer = "skep stack rollback shop",
         mixinStandardHelpOptions = true)
 final class StackRollbackCommand implements Callable<Integer> {
     private final CommandContext terminal;

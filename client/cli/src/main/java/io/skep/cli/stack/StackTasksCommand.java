@@ -18,7 +18,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code skep stack ps}: lists the tasks of a stack. */
-@Command(name = "ps", description = "List the tasks of a stack, with their ports.", mixinStandardHelpOptions = true)
+@Command(
+        name = "ps",
+        description = "List the tasks of a stack, with their ports.",
+        footer = "skep stack ps shop --all",
+        mixinStandardHelpOptions = true)
 final class StackTasksCommand implements Callable<Integer> {
     private final CommandContext terminal;
 

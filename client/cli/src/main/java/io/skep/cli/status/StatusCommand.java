@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
             "Show what needs attention, with fixes: the quorum, nodes, services, certificates and backups.",
             "Exits with 1 if anything does. Works without a quorum. On a worker it checks only that node."
         },
+        footer = "skep status --all",
         mixinStandardHelpOptions = true)
 public final class StatusCommand implements Callable<Integer> {
     /** Further findings get one line each. */

@@ -27,6 +27,7 @@ import picocli.CommandLine.TypeConversionException;
             "Show live CPU and memory usage by node and service.",
             "On a terminal it refreshes until Ctrl-C; otherwise it prints one sample."
         },
+        footer = "skep top --sort memory",
         mixinStandardHelpOptions = true)
 public final class TopCommand implements Callable<Integer> {
     private static final String PATH = "/skep/usage";

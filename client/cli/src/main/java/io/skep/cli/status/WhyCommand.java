@@ -6,6 +6,7 @@ import static io.skep.cli.engine.JsonFields.text;
 import static io.skep.cli.engine.JsonFields.texts;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,9 +28,13 @@ import picocli.CommandLine.Parameters;
             "Explain why tasks are pending, were moved, restarted or rejected, and suggest fixes.",
             "Works with any manager."
         },
+        footer = {"skep why shop_web", "skep why --type node oak"},
         mixinStandardHelpOptions = true)
 public final class WhyCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -52,6 +58,11 @@ public final class WhyCommand implements Callable<Integer> {
         JsonView response = daemon.api()
                 .get("/skep/why/" + ApiRequest.encode(name)
                         + (type.isEmpty() ? "" : "?type=" + ApiRequest.encode(type)));
+        if (format.isJson()) {
+            terminal.printJson(response);
+            return CommandLine.ExitCode.OK;
+        }
+
         print(response, terminal.out());
         return 0;
     }

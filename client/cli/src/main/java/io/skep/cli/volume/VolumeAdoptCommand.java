@@ -20,6 +20,7 @@ import picocli.CommandLine.Parameters;
             "Pin a volume to a node that has a copy of it.",
             "Its tasks restart on that copy. Copies on other nodes become stale, and are not deleted."
         },
+        footer = "skep volume adopt shop_data --node oak",
         mixinStandardHelpOptions = true)
 final class VolumeAdoptCommand implements Callable<Integer> {
     private final CommandContext terminal;

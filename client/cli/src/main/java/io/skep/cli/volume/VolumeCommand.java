@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
             "A pinned volume has an owner node, and its tasks run only there."
         },
         synopsisSubcommandLabel = "COMMAND",
+        footer = "skep volume ls",
         mixinStandardHelpOptions = true)
 public final class VolumeCommand implements Runnable {
     public static final String PATH = "/skep/volumes";

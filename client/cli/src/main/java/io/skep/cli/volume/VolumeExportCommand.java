@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
             "The copy is verified; repeat an interrupted command to resume it. For a consistent copy, stop the tasks"
                     + " that write to the volume."
         },
+        footer = "skep volume export shop_data ./data",
         mixinStandardHelpOptions = true)
 final class VolumeExportCommand implements Callable<Integer> {
     private final CommandContext terminal;

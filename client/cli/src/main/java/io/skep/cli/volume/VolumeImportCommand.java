@@ -29,6 +29,7 @@ import picocli.CommandLine.Spec;
             "The volume is created and pinned if necessary, and must not be in use. Its former data is kept in another"
                     + " volume. The copy is verified; repeat an interrupted command to resume it."
         },
+        footer = "skep volume import shop_data ./data --to oak",
         mixinStandardHelpOptions = true)
 final class VolumeImportCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -1,6 +1,7 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.JsonOnlyOption;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.util.List;
@@ -14,9 +15,13 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "inspect",
         description = "Show a volume's owner, generation, copies, services and last backup as JSON.",
+        footer = "skep volume inspect shop_data",
         mixinStandardHelpOptions = true)
 final class VolumeInspectCommand implements Callable<Integer> {
     private final CommandContext terminal;
+
+    @Mixin
+    JsonOnlyOption format = new JsonOnlyOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();

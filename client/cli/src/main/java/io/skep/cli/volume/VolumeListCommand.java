@@ -1,6 +1,7 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
@@ -18,11 +19,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code skep volume ls}: lists the volumes of all nodes, one row per copy. */
-@Command(name = "ls", description = "List the volumes of all nodes.", mixinStandardHelpOptions = true)
+@Command(
+        name = "ls",
+        description = "List the volumes of all nodes.",
+        footer = "skep volume ls",
+        mixinStandardHelpOptions = true)
 final class VolumeListCommand implements Callable<Integer> {
     private static final String NONE = "-";
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -35,7 +43,7 @@ final class VolumeListCommand implements Callable<Integer> {
     @Option(names = "--no-size", description = "Do not measure sizes, which reads every directory of every volume")
     private boolean noSize;
 
-    @Option(names = "--json", description = "Print the daemon's response as JSON")
+    @Option(names = "--json", hidden = true, description = "Former spelling of --format json")
     private boolean json;
 
     VolumeListCommand(CommandContext terminal) {
@@ -45,7 +53,7 @@ final class VolumeListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView response = daemon.api().get(VolumeCommand.PATH + "?all=" + all + "&size=" + !noSize);
-        if (json) {
+        if (json || format.isJson()) {
             terminal.printJson(response);
             return CommandLine.ExitCode.OK;
         }

@@ -35,6 +35,7 @@ import picocli.CommandLine.Spec;
                     + " of these tasks move too. The move continues if this command is interrupted; repeat the command"
                     + " to follow it again."
         },
+        footer = "skep volume move shop_data --to elm",
         mixinStandardHelpOptions = true)
 final class VolumeMoveCommand implements Callable<Integer> {
     private final CommandContext terminal;

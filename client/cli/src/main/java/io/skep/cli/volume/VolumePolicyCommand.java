@@ -1,6 +1,7 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -22,11 +23,15 @@ import picocli.CommandLine.Parameters;
             "With \"pinned\", a volume with one writer keeps its task on the node that has the data. With \"docker\","
                     + " a rescheduled task starts with an empty volume. Volumes that are pinned stay pinned."
         },
+        footer = "skep volume policy pinned",
         mixinStandardHelpOptions = true)
 final class VolumePolicyCommand implements Callable<Integer> {
     private static final String PATH = "/skep/volume-policy";
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -42,6 +47,11 @@ final class VolumePolicyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         JsonView response =
                 policy == null ? daemon.api().get(PATH) : daemon.api().post(PATH, Map.of("Policy", policy));
+        if (format.isJson()) {
+            terminal.printJson(response);
+            return CommandLine.ExitCode.OK;
+        }
+
         terminal.out().println(JsonFields.text(response, "Policy"));
         if (policy != null) {
             for (JsonView volume : response.list("Volumes")) {

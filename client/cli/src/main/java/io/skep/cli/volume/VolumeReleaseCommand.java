@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
             "Let the tasks of a pinned volume start on another node, with an empty volume.",
             "The old data is not deleted: \"skep volume adopt\" returns to it."
         },
+        footer = "skep volume release shop_data",
         mixinStandardHelpOptions = true)
 final class VolumeReleaseCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rm",
         description = "Delete volumes that no service uses, with all their copies, or one copy with --node.",
+        footer = "skep volume rm shop_data --node elm",
         mixinStandardHelpOptions = true)
 final class VolumeRemoveCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -25,6 +25,7 @@ import picocli.CommandLine.Parameters;
             "Restore a volume from the backup repository, and restart its tasks on that data.",
             "Data that the node had before is kept as the volume NAME.replaced-TIME, or beside a bind's source."
         },
+        footer = "skep volume restore shop_data --at 2026-03-01 --to elm",
         mixinStandardHelpOptions = true)
 final class VolumeRestoreCommand implements Callable<Integer> {
     private final CommandContext terminal;

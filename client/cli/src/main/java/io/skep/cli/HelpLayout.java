@@ -1,0 +1,61 @@
+package io.skep.cli;
+
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/** Groups the top-level commands by purpose, and prints each command's {@code footer} as its examples. */
+final class HelpLayout {
+    private static final int NAME_COLUMN_WIDTH = 14;
+    private static final List<Section> SECTIONS = List.of(
+            new Section("Deploy applications", List.of("stack", "job", "secret", "config", "registry")),
+            new Section("Monitor and troubleshoot", List.of("status", "why", "top", "dashboard", "net", "doctor")),
+            new Section("Manage data", List.of("volume", "backup")),
+            new Section("Manage the cluster", List.of("cluster", "node", "devices", "access", "certs")),
+            new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
+
+    private record Section(String heading, List<String> commands) {}
+
+    private HelpLayout() {}
+
+    static void apply(CommandLine skep) {
+        skep.getCommandSpec().usageMessage().commandListHeading("");
+        skep.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpLayout::commands);
+        showExamples(skep);
+    }
+
+    private static void showExamples(CommandLine command) {
+        command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_FOOTER, HelpLayout::examples);
+        command.getSubcommands().values().forEach(HelpLayout::showExamples);
+    }
+
+    /** Examples are not wrapped, so that they can be copied. */
+    private static String examples(Help help) {
+        StringBuilder text = new StringBuilder(help.createHeading("%nExamples:%n"));
+        for (String example : help.commandSpec().usageMessage().footer()) {
+            text.append("  ").append(example).append(System.lineSeparator());
+        }
+        return text.toString();
+    }
+
+    private static String commands(Help help) {
+        StringBuilder text = new StringBuilder();
+        int width = help.commandSpec().usageMessage().width();
+        for (Section section : SECTIONS) {
+            Help.TextTable table = Help.TextTable.forColumns(
+                    help.colorScheme(),
+                    new Help.Column(NAME_COLUMN_WIDTH, 2, Help.Column.Overflow.SPAN),
+                    new Help.Column(width - NAME_COLUMN_WIDTH, 0, Help.Column.Overflow.WRAP));
+            for (String name : section.commands()) {
+                Help command = help.subcommands().get(name);
+                if (command != null) {
+                    table.addRowValues(
+                            name, command.commandSpec().usageMessage().description()[0]);
+                }
+            }
+            text.append(help.createHeading("%n%s:%n", section.heading())).append(table);
+        }
+        return text.toString();
+    }
+}

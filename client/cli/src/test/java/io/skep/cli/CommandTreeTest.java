@@ -1,0 +1,180 @@
+package io.skep.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.Writer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** Checks the conventions that every command follows. */
+class CommandTreeTest {
+    /** Commands that print only progress, logs or a script, and therefore have no {@code --format}. */
+    private static final List<String> NOT_REPORTS = List.of(
+            "access enable",
+            "access disable",
+            "access grant",
+            "access revoke",
+            "access socket",
+            "backup create",
+            "backup configure",
+            "backup cancel",
+            "certs init",
+            "certs server",
+            "certs client",
+            "certs fleet",
+            "certs renew",
+            "cluster init",
+            "cluster apply",
+            "cluster adopt",
+            "cluster reset",
+            "completion",
+            "dashboard",
+            "up",
+            "down",
+            "job logs",
+            "job run",
+            "net rotate-keys",
+            "registry up",
+            "registry down",
+            "registry restore",
+            "registry rm",
+            "stack deploy",
+            "stack rm",
+            "stack rollback",
+            "volume adopt",
+            "volume export",
+            "volume import",
+            "volume move",
+            "volume release",
+            "volume restore",
+            "volume rm");
+
+    private static CommandLine skep(String... arguments) {
+        return Main.commandLine(CliRun.context(Writer.nullWriter(), Writer.nullWriter()), arguments);
+    }
+
+    private static Stream<CommandSpec> visible(CommandLine command) {
+        return Stream.concat(
+                        Stream.of(command.getCommandSpec()),
+                        command.getSubcommands().values().stream().flatMap(CommandTreeTest::visible))
+                .filter(spec -> !spec.usageMessage().hidden());
+    }
+
+    private static List<CommandSpec> leaves() {
+        return visible(skep()).filter(spec -> spec.subcommands().isEmpty()).toList();
+    }
+
+    private static List<String> arguments(String example) {
+        return List.of(example.replaceAll("^.*?skep |\\)$", "").split(" ", -1));
+    }
+
+    /** Returns the last subcommand with its options set, without running it. */
+    private static CommandSpec parse(List<String> words) {
+        String[] arguments = words.toArray(String[]::new);
+        ParseResult parsed = skep(arguments).parseArgs(arguments);
+        GlobalOptions.passToSubcommand(parsed);
+        return parsed.asCommandLineList().getLast().getCommandSpec();
+    }
+
+    @Test
+    void everyHelpHasExamplesThatParse() {
+        visible(skep()).forEach(command -> {
+            String[] examples = command.usageMessage().footer();
+            assertThat(examples).as(command.qualifiedName()).isNotEmpty();
+            assertThat(command.commandLine().getUsageMessage(Help.Ansi.OFF))
+                    .contains("Examples:")
+                    .contains(examples);
+            for (String example : examples) {
+                assertThat(parse(arguments(example)).qualifiedName()).startsWith(command.qualifiedName());
+            }
+        });
+    }
+
+    @Test
+    void everyReportHasAFormatOption() {
+        assertThat(leaves())
+                .filteredOn(command -> command.findOption("--format") == null)
+                .map(command -> command.qualifiedName().substring("skep ".length()))
+                .containsExactlyInAnyOrderElementsOf(NOT_REPORTS);
+    }
+
+    @Test
+    void topLevelHelpListsEachVisibleCommandOnce() {
+        String help = CliRun.of("--help").out();
+        skep().getSubcommands()
+                .forEach((name, command) -> assertThat(help.lines())
+                        .as(name)
+                        .filteredOn(line -> line.startsWith("  " + name + " "))
+                        .hasSize(command.getCommandSpec().usageMessage().hidden() ? 0 : 1));
+    }
+
+    @Test
+    void connectionOptionsWorkAtEveryDepth() {
+        for (CommandSpec command : leaves()) {
+            if (command.findOption("--context") == null) {
+                assertThat(command.qualifiedName())
+                        .matches(
+                                "skep ((certs|cluster|daemon) .*|backup verify|stack config|completion|doctor|up|down)");
+                continue;
+            }
+            for (int depth = 0; depth <= arguments(command.qualifiedName()).size(); depth++) {
+                List<String> words =
+                        new ArrayList<>(arguments(command.usageMessage().footer()[0]));
+                words.addAll(depth, List.of("--context", "backup", "-H", "ssh://oak"));
+                CommandSpec parsed = parse(words);
+                assertThat(parsed.findOption("--context").<String>getValue())
+                        .as("%s", words)
+                        .isEqualTo("backup");
+                assertThat(parsed.findOption("--host").<String>getValue())
+                        .as("%s", words)
+                        .isEqualTo("ssh://oak");
+            }
+        }
+    }
+
+    @Test
+    void theLastContextWins() {
+        for (String line :
+                List.of("skep -c a volume --context=b ls", "skep -ca volume ls -c b", "skep -c b stack deploy -c a")) {
+            assertThat(parse(arguments(line)).findOption("--context").<String>getValue())
+                    .as(line)
+                    .isEqualTo("b");
+        }
+    }
+
+    @Test
+    void localCommandsRejectConnectionOptions() {
+        for (String line : List.of(
+                "--context a certs show",
+                "certs --context a show",
+                "certs show --context=a",
+                "--host a certs client anna",
+                "cluster status -H a",
+                "stack --context a config",
+                "-H a daemon config",
+                "daemon config --context a",
+                "up --context a")) {
+            CliRun run = CliRun.of(line);
+            assertThat(run.code()).as(line).isEqualTo(2);
+            assertThat(run.err()).as(line).contains("does not apply to").hasLineCount(1);
+        }
+    }
+
+    @Test
+    void formerSpellingsAreHiddenAndRunTheSameCommand() {
+        Map.of("restore", "backup restore", "rebalance", "node rebalance", "config explain", "daemon config")
+                .forEach((former, current) -> {
+                    CommandSpec command = parse(arguments(former));
+                    assertThat(command.usageMessage().hidden()).isTrue();
+                    assertThat(command.userObject())
+                            .hasSameClassAs(parse(arguments(current)).userObject());
+                });
+    }
+}

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep backup cancel}: ends running backups. */
+/** {@code skep backup cancel}: cancels running backups. */
 @Command(
         name = "cancel",
         description = "End the running backups and checks, with their dump commands. Paused or stopped tasks continue.",

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 
 /** The options that decrypt a backup file. Keys and passphrases never leave the {@code skep} process. */
 final class BackupKeyOptions {
-    /** The content, and room for age's header and tags. */
+    /** The largest backup, plus an allowance for age's header and tags. */
     private static final int FILE_BYTES_MAX = StateBackup.BYTES_MAX + (1 << 20);
 
     @Option(
@@ -106,7 +106,7 @@ final class BackupKeyOptions {
         T run() throws IOException;
     }
 
-    /** Runs a step, and puts the name of its file before any error. */
+    /** Runs a step, and prefixes any error with the file name. */
     static <T> T naming(Object file, Step<T> step) throws IOException {
         try {
             return step.run();

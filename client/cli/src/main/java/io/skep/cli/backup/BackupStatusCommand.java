@@ -74,7 +74,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         }
         printMounts(status.list("Mounts"));
         if (!status.has("Mounts")) {
-            // Skep 0.2 only warns.
+            // Skep 0.2 reports unprotected mounts only as warnings.
             ResponseText.printWarnings(terminal, status);
         }
         return code;
@@ -109,7 +109,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         }
     }
 
-    /** The field's name is as long as the column's heading. */
+    /** Returns a column's width. Its heading is the field name in upper case. */
     private static int width(List<JsonView> rows, String field) {
         return rows.stream()
                 .mapToInt(row -> JsonFields.text(row, field).length())

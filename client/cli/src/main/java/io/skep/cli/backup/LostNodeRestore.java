@@ -67,7 +67,7 @@ final class LostNodeRestore {
     /**
      * Prepares the restore.
      *
-     * @param replacements the names or IDs of new nodes, by those of lost ones; the others go by their host names
+     * @param replacements maps lost nodes to new ones, by name or ID; other nodes are matched by host name
      */
     LostNodeRestore(
             DaemonClient daemon, CommandContext terminal, Map<String, String> replacements, @Nullable Instant at) {
@@ -80,7 +80,7 @@ final class LostNodeRestore {
     /**
      * Waits until each node with volumes or labels is back or replaced.
      *
-     * @throws IOException if volumes are left
+     * @throws IOException if some volumes were not restored
      */
     void run(Duration timeout) throws IOException, InterruptedException {
         Set<String> announced = new HashSet<>();
@@ -136,7 +136,7 @@ final class LostNodeRestore {
         return text(volume, "Kind").equals("pinned");
     }
 
-    /** A label that the new node has already keeps its value. */
+    /** Copies the lost node's labels without overwriting those of the new node. */
     private void copyLabels(Member lost, String nodeId) throws IOException {
         for (int attempt = 1; ; attempt++) {
             Member node = new Member(daemon.api().get("/nodes/" + nodeId));
@@ -156,7 +156,7 @@ final class LostNodeRestore {
                 say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
                 return;
             } catch (IOException e) {
-                // A node that has just joined still changes.
+                // The version of a newly joined node changes often, so retry on a conflict.
                 if (attempt == LABEL_ATTEMPTS_MAX
                         || !String.valueOf(e.getMessage()).contains("update out of sequence")) {
                     throw e;

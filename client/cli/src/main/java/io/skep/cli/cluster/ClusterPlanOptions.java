@@ -86,7 +86,7 @@ final class ClusterPlanOptions {
         return new Provisioner(inventory, hosts, local, new PlanOptions(prune, replaceCa, downgrade), progress);
     }
 
-    /** Reads the named packages, or else those in the default places for a cluster file. */
+    /** Reads the named packages, or else those in the default directories for a cluster file. */
     static List<SkepPackage> findPackages(List<Path> packages, Path file) throws IOException {
         List<SkepPackage> found = new ArrayList<>();
         for (Path path : packages.isEmpty() ? defaultDirectories(file) : packages) {
@@ -100,7 +100,7 @@ final class ClusterPlanOptions {
     }
 
     /**
-     * Makes packages of this Skep for the next {@link #provisioner}, if the plan lacks one and the user named none.
+     * Builds packages of this Skep for the next {@link #provisioner}, if the plan lacks one and the user named none.
      * Returns whether it did.
      */
     boolean makeMissingPackages(CommandContext terminal, Inventory inventory, ClusterPlan plan) throws IOException {

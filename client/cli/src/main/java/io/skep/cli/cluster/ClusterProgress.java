@@ -51,7 +51,7 @@ final class ClusterProgress implements ProvisionProgress {
         }
     }
 
-    /** Leaves the hosts' lines as they are, so that what follows is printed below them. */
+    /** Stops redrawing the status lines, so that later output appears below them. */
     synchronized void finish() {
         drawn = 0;
         lines.clear();
@@ -86,7 +86,7 @@ final class ClusterProgress implements ProvisionProgress {
         }
     }
 
-    /** Line wrapping is off meanwhile, so that each host takes exactly one row. */
+    /** Disables line wrapping while drawing, so that each host takes exactly one row. */
     private void draw() {
         out.print("\033[?7l" + String.join(System.lineSeparator(), lines.values()) + "\033[?7h");
         out.println();

@@ -24,9 +24,9 @@ public record CommandContext(
     @FunctionalInterface
     public interface SecretPrompt {
         /**
-         * Asks once.
+         * Prompts once.
          *
-         * @throws CredentialException when nobody sits there who could answer
+         * @throws CredentialException if there is no terminal, or its input is closed
          */
         char[] prompt(String question) throws CredentialException;
     }
@@ -40,7 +40,7 @@ public record CommandContext(
                 CommandContext::askConsole);
     }
 
-    /** Returns this terminal with streams that escape control characters. */
+    /** Returns this context with streams that escape control characters. */
     public CommandContext escaping() {
         return new CommandContext(
                 new PrintWriter(new EscapingWriter(out), true),

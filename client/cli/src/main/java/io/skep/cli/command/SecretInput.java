@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the keys and passwords of the backup commands. None is an argument, which other users could see. */
+/** Reads the keys and passwords of the backup commands. They are never arguments, which other users can see. */
 public final class SecretInput {
     public static final String PASSPHRASE_VARIABLE = "SKEP_BACKUP_PASSPHRASE";
 

@@ -8,7 +8,7 @@ public final class TextTable {
 
     private TextTable() {}
 
-    /** @param rows the header first; no row is longer than it */
+    /** Aligns the rows. The first is the header, and no other has more columns. */
     public static List<String> lines(List<List<String>> rows) {
         int[] widths = new int[rows.getFirst().size()];
         for (List<String> row : rows) {

@@ -54,7 +54,10 @@ public final class ConditionFindings {
                 .join();
     }
 
-    /** Appends the conditions to the checks of the host. That containerd is installed is not OK if it does not work. */
+    /**
+     * Appends the node conditions to the host checks. A containerd condition replaces the OK finding that containerd is
+     * installed.
+     */
     public static void addTo(List<DoctorFinding> checks, List<DoctorFinding> conditions) {
         if (conditions.stream().anyMatch(condition -> condition.subject().equals(CONTAINERD))) {
             checks.removeIf(check -> check.subject().equals(CONTAINERD) && check.level() == DoctorFinding.Level.OK);

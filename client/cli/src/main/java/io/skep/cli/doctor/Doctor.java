@@ -57,10 +57,10 @@ public final class Doctor {
     private final Predicate<String> isInstalled;
 
     /**
-     * Makes a doctor for one machine.
+     * Creates the checks for one host.
      *
-     * @param root {@code /}, but for tests
-     * @param isInstalled whether there is a program of a name or path
+     * @param root {@code /}, except in tests
+     * @param isInstalled tests whether a binary exists, by name or path
      */
     public Doctor(Path root, Configuration configuration, Predicate<String> isInstalled) {
         this.root = root;
@@ -135,7 +135,7 @@ public final class Doctor {
                 String.join("; ", savings)));
     }
 
-    /** Whether the memory of containers is counted and limited; Raspberry Pi OS does not unless it is told to. */
+    /** Checks that the memory cgroup controller is enabled. Raspberry Pi OS disables it by default. */
     public DoctorFinding memory() {
         Path groups = root.resolve("sys/fs/cgroup");
         Path second = groups.resolve("cgroup.controllers");
@@ -192,7 +192,7 @@ public final class Doctor {
         return findings;
     }
 
-    /** Whether {@code docker run --init} works. */
+    /** Checks for the binary that {@code docker run --init} needs. */
     public static DoctorFinding init(String path) {
         return path.isEmpty()
                 ? DoctorFinding.warn(
@@ -200,7 +200,7 @@ public final class Doctor {
                 : DoctorFinding.ok("init", path);
     }
 
-    /** The distribution's containerd, if it runs beside Skep's own and has no containers. */
+    /** Reports the distribution's containerd if it runs beside Skep's own and has no containers. */
     public List<DoctorFinding> idleContainerd() {
         Path state = root.resolve("run/containerd");
         if (!configuration.engine().containerd().isEmpty()
@@ -219,7 +219,7 @@ public final class Doctor {
                                     + "; Skep starts its own",
                             "unless something else needs it, run systemctl disable --now containerd"));
         } catch (IOException | UncheckedIOException _) {
-            // Only root can tell.
+            // Only root can read containerd's state directory.
             return List.of();
         }
     }
@@ -234,7 +234,7 @@ public final class Doctor {
                 : DoctorFinding.ok(subject, String.join(", ", there));
     }
 
-    /** The ports that other nodes and clients call. */
+    /** Checks that no other process uses the API and swarm ports. */
     public List<DoctorFinding> ports() {
         Set<String> ports = new LinkedHashSet<>();
         for (ListenHost host : configuration.hosts()) {
@@ -247,7 +247,7 @@ public final class Doctor {
         List<DoctorFinding> taken = new ArrayList<>();
         for (String port : ports) {
             owners.of(port).filter(owner -> !owner.isSkep()).ifPresent(owner -> {
-                // Links of VXLAN share their port; no program has it.
+                // VXLAN interfaces share a kernel socket, which no process owns.
                 if (!owner.name().isEmpty() || !port.equals("udp/4789")) {
                     taken.add(portInUse(port, owner.name()));
                 }
@@ -295,7 +295,7 @@ public final class Doctor {
                         "create networks that they use with -o com.docker.network.driver.mtu=" + mtu);
     }
 
-    /** The certificates of the API. */
+    /** Checks the API's TLS certificates. */
     public List<DoctorFinding> certificates(Instant now) {
         Configuration.Tls tls = configuration.tls();
         if (tls.mode() == TlsMode.OFF) {
@@ -347,7 +347,7 @@ public final class Doctor {
         while (!Files.exists(directory) && directory.getParent() != null) {
             directory = directory.getParent();
         }
-        // Not by its FileStore, which is unknown where another root than the machine's is in use.
+        // Files.getFileStore fails in a chroot, where the mount point is not visible.
         return disk(directory.toFile().getUsableSpace());
     }
 

@@ -99,7 +99,7 @@ public final class DoctorCommand implements Callable<Integer> {
                         "apt install systemd-timesyncd, then timedatectl set-ntp true");
     }
 
-    /** The launcher looked for a JDK before this began, so there is one. */
+    /** Reports the running JVM, and warns if the package lacks its AOT cache. */
     private static DoctorFinding java() {
         String what = Runtime.version() + " in " + System.getProperty("java.home");
         // Only the launcher of the daemon's package sets this property to the build's directory of native libraries.

@@ -39,7 +39,7 @@ public final class FirewallFindings {
     /** Returns the findings, given the value of {@code DOCKER_HOST}. */
     public static List<DoctorFinding> of(List<ListenHost> listeners, @Nullable String dockerHost) {
         List<DoctorFinding> findings = new ArrayList<>(ofRules(NetworkNamespace.ofProcess(), listeners));
-        // A daemon that hangs is reported with its conditions.
+        // ConditionFindings reports a hung daemon, so a timeout is ignored here.
         findings.addAll(CompletableFuture.supplyAsync(
                         () -> ConditionFindings.sockets(listeners, dockerHost).stream()
                                 .map(FirewallFindings::ofPaths)
@@ -92,7 +92,7 @@ public final class FirewallFindings {
     private static List<InputChain> read(NetworkNamespace host) throws IOException {
         List<InputChain> filters = new ArrayList<>();
         if (SearchPath.find("nft").isPresent()) {
-            // Warnings about the tables of iptables come with the document.
+            // nft mixes warnings about tables that iptables manages into its JSON output.
             String listing = NamespaceCommands.run(host, "", "nft", "-j", "list", "ruleset")
                     .replaceAll("# Warning:[^\n]*\n", "");
             filters.addAll(NftablesParser.parse(JsonTree.read(listing.getBytes(StandardCharsets.UTF_8))));
@@ -105,7 +105,7 @@ public final class FirewallFindings {
                 try {
                     filters.add(IptablesParser.parse(NamespaceCommands.run(host, "", program, "-w", "-S")));
                 } catch (IOException e) {
-                    // It cannot list a table "ip filter" that nft has written, which was read above.
+                    // iptables cannot list an "ip filter" table that nft created. That table was read above.
                 }
             }
         }

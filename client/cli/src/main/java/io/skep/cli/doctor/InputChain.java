@@ -14,7 +14,7 @@ import java.util.function.Function;
  * @param chains all chains of its table, by name
  */
 record InputChain(String chain, boolean dropsByPolicy, Map<String, List<Rule>> chains) {
-    /** The kernel's limit. */
+    /** The kernel's limit on nested chain jumps. */
     private static final int DEPTH_MAX = 16;
 
     /** Whether a rule matches. */

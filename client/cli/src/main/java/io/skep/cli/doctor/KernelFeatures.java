@@ -28,9 +28,9 @@ final class KernelFeatures {
     record Feature(String module, String option) {}
 
     /**
-     * Reads the files below a folder.
+     * Reads the kernel's module lists and build configuration.
      *
-     * @param root {@code /}, but for tests
+     * @param root {@code /}, except in tests
      */
     KernelFeatures(Path root) {
         this.root = root;
@@ -55,7 +55,7 @@ final class KernelFeatures {
         return release;
     }
 
-    /** Returns those features that the kernel has not. */
+    /** Returns the features that the kernel lacks. */
     List<Feature> missing(List<Feature> wanted) {
         List<Feature> missing = new ArrayList<>(wanted);
         missing.removeIf(each -> modules.contains(each.module())
@@ -64,12 +64,14 @@ final class KernelFeatures {
         return missing;
     }
 
-    /** Returns whether there is anything to read that tells what the kernel has not. */
+    /**
+     * Returns whether a module list or build configuration was found; without one, missing features cannot be detected.
+     */
     boolean isKnown() {
         return !modules.isEmpty() || !builtIn.isEmpty();
     }
 
-    /** Returns whether an upgrade removed the modules of the kernel that runs. */
+    /** Returns whether an upgrade removed the running kernel's modules. */
     boolean isReplaced() {
         Path all = modulesDirectory().getParent();
         if (Files.exists(modulesDirectory()) || all == null) {
@@ -95,7 +97,7 @@ final class KernelFeatures {
         }
     }
 
-    /** Returns what a file says, nothing when it is not there or not for this user. */
+    /** Returns a file's content, or an empty string if it is missing or unreadable. */
     static String readOrEmpty(Path file) {
         try {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);

@@ -36,7 +36,7 @@ final class PortOwners {
         this.skepRuns = processes().stream().anyMatch(PortOwners::isSkep);
     }
 
-    /** Returns who has a port, such as {@code tcp/2377}, or nothing when it is free. */
+    /** Returns the owner of a port such as {@code tcp/2377}, or empty if the port is free. */
     Optional<Owner> of(String port) {
         String socket = sockets.get(port);
         if (socket == null) {

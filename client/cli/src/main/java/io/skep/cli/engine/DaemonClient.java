@@ -32,7 +32,7 @@ public final class DaemonClient {
             description = "Docker context to use")
     private @Nullable String context;
 
-    /** For a command that takes the engine from its options. */
+    /** Creates a mixin whose options picocli sets. */
     public DaemonClient() {}
 
     public DaemonClient(String host) {

@@ -32,7 +32,7 @@ public final class LogStream {
         }
     }
 
-    /** Each frame has the number of its stream, three unused bytes and its length. */
+    /** Demultiplexes a log stream. A frame header has the stream number, three unused bytes and the payload length. */
     private static void printFrames(DataInputStream body, PrintWriter out, PrintWriter err) throws IOException {
         for (int stream = body.read(); stream >= 0; stream = body.read()) {
             body.skipNBytes(3);

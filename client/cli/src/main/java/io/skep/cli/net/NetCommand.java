@@ -107,7 +107,7 @@ public final class NetCommand implements Runnable {
         }
     }
 
-    /** Returns how the command ends. */
+    /** Prints the problems and returns the exit code. */
     static int print(JsonView response, PrintWriter out) {
         List<JsonView> differences = response.list("Differences");
         List<JsonView> paths = response.list("Paths");

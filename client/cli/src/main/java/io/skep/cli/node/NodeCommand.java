@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code skep node}: what the docker CLI lacks for nodes. */
+/** {@code skep node}: the node operations that the docker CLI lacks. */
 @Command(
         name = "node",
         description = "Rebalance tasks, preview drains, and set how the cluster reacts to nodes that come and go.",

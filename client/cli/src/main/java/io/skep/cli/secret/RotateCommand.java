@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 /** {@code skep secret rotate} and {@code skep config rotate}: start a rotation and show its progress. */
 @Command(name = "rotate", mixinStandardHelpOptions = true)
 final class RotateCommand implements Callable<Integer> {
-    /** The daemon accepts less, so it rejects a file that is cut off here, and states its limit. */
+    /** Exceeds the daemon's limit, so the daemon rejects a truncated file with an error that states that limit. */
     private static final int READ_BYTES_MAX = 1_024_000;
 
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(500), 2);

@@ -22,7 +22,7 @@ final class StackFindings {
 
     private StackFindings() {}
 
-    /** Runs a step and prints its findings. Errors among them become one that says how to continue. */
+    /** Runs a step and prints its findings. Errors are summarized in one exception that suggests a fix. */
     static <T> T report(PrintWriter err, Step<T> step) throws IOException, InterruptedException {
         Diagnostics diagnostics = new Diagnostics();
         try {

@@ -15,7 +15,7 @@ record StackOutput(CommandContext terminal) {
         terminal.out().println(printable(UserErrorText.clean(line)));
     }
 
-    /** Prints the services that only wait in one line, and then each cause in full. */
+    /** Lists the services that a dependency blocks, then explains each service that failed. */
     DeployFailedException explain(DeployFailedException failure) {
         PrintWriter err = terminal.err();
         if (!failure.blocked().isEmpty()) {

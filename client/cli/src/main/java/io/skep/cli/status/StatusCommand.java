@@ -64,7 +64,7 @@ public final class StatusCommand implements Callable<Integer> {
         return status.flag("Healthy") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
-    /** Asks the cluster's other managers if the chosen one does not respond. */
+    /** Queries the cluster's other managers if the chosen one does not respond. */
     private JsonView fetch() throws IOException {
         try {
             return daemon.api().get(PATH);

@@ -34,7 +34,7 @@ public final class TopCommand implements Callable<Integer> {
     private static final String HOME = "\033[H";
     private static final String CLEAR_BELOW = "\033[J";
 
-    /** Its streams do not escape, so that the screen can be redrawn. */
+    /** Passes control characters through, so that the screen can be redrawn. */
     private final CommandContext raw;
 
     @Mixin
@@ -107,7 +107,7 @@ public final class TopCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    /** Once the first request has succeeded, it outlasts a restart of the manager. */
+    /** Redraws until interrupted. Failed requests are retried, because the manager may be restarting. */
     private void refresh(JsonView first) throws InterruptedException {
         JsonView usage = first;
         String failure = "";

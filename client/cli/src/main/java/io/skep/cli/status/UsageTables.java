@@ -44,7 +44,7 @@ final class UsageTables {
                 .toList();
     }
 
-    /** Returns the tables, shortened to a number of lines. Each gets half of them, or what the other leaves. */
+    /** Truncates the tables to {@code linesMax} lines. Each gets half, plus any lines that the other does not need. */
     List<String> lines(int linesMax) {
         // Two headers and a blank line.
         int rows = linesMax - 3;
@@ -99,7 +99,7 @@ final class UsageTables {
                 measured < running ? (running - measured) + " not measured" : "");
     }
 
-    /** Returns a ratio of a node's host; -1 sorts the nodes without one last. */
+    /** Returns the ratio of two host metrics, or -1 so that unmeasured nodes sort last. */
     private static double share(JsonView node, String part, String whole) {
         JsonView host = node.at("Host");
         return host.decimal(whole) > 0 ? host.decimal(part) / host.decimal(whole) : -1;

@@ -99,7 +99,7 @@ public final class WhyCommand implements Callable<Integer> {
         if (more == 0) {
             return names;
         }
-        // What may not be named is only counted.
+        // The daemon only counts the nodes that the user may not see.
         return names.isEmpty() ? more + (more == 1 ? " node" : " nodes") : names + " and " + more + " more";
     }
 }

@@ -49,7 +49,7 @@ public final class DirectoryDownload {
     private final OutputStream digested =
             new BufferedOutputStream(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
 
-    /** The directories whose entries are arriving. Nothing else is written to, so no symlink is followed. */
+    /** The stack of directories being received. Writes go only to these, so no symlink is followed. */
     private final Deque<String> entered = new ArrayDeque<>();
 
     private TreeEntry rootEntry = TreeEntry.getDefaultInstance();
@@ -61,7 +61,7 @@ public final class DirectoryDownload {
         this.warnings = warnings;
     }
 
-    /** Rejects a directory whose files are not those of an unfinished export. */
+    /** Rejects a non-empty directory, unless it holds an unfinished export. */
     public static void requireUsable(Path root) throws IOException {
         if (Files.exists(root)
                 && !Files.isRegularFile(root.resolve(MARKER))
@@ -130,7 +130,7 @@ public final class DirectoryDownload {
     private void apply(TreeChange change) throws IOException {
         switch (change.getKindCase()) {
             case DELETE -> {
-                // Otherwise its directory has been replaced.
+                // An entry outside the current directory is already gone, because its parent was replaced.
                 if (isInCurrentDirectory(LocalFiles.decode(change.getDelete()))) {
                     delete(resolve(change.getDelete()));
                 }

@@ -191,7 +191,7 @@ public final class DirectoryUpload {
         emit(TreeChange.newBuilder().setClose(true));
     }
 
-    /** Clears the blocks before an index that only the node has. */
+    /** Zeroes the blocks below this index that exist only in the node's copy. */
     private void zeroBefore(long index) throws IOException {
         while (known.hasBlock() && known.getBlock().getIndex() < index) {
             emit(TreeChange.newBuilder().setZero(known.getBlock().getIndex()));

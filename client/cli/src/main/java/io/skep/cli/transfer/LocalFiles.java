@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads this computer's files in the terms of the copy protocol. */
+/** Reads local files as the entries and blocks of the copy protocol. */
 final class LocalFiles {
     /** The name of the tree in the protocol's paths. */
     static final String ROOT = "data";
@@ -127,7 +127,7 @@ final class LocalFiles {
         return attributes.get(name) instanceof FileTime time ? time.toInstant() : Instant.EPOCH;
     }
 
-    /** Reads the given number of bytes of a file; what it lacks counts as zeros. */
+    /** Reads {@code size} bytes of a file in blocks. A shorter file is padded with zeros. */
     void readBlocks(Path file, long size, BlockVisitor visitor) throws IOException {
         try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
             for (long index = 0; index * BLOCK_BYTES < size; index++) {
@@ -148,7 +148,7 @@ final class LocalFiles {
         }
     }
 
-    /** Returns the record of an entry as the digest of a tree covers it. */
+    /** Returns an entry's path and metadata, the fields that the tree digest covers. */
     static TreeRecord record(TreeEntry entry) {
         return TreeRecord.newBuilder()
                 .setEntry(TreeEntry.newBuilder().setPath(entry.getPath()).setMetadata(entry.getMetadata()))

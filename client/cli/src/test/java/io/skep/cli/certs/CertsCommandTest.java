@@ -35,7 +35,7 @@ class CertsCommandTest {
         return temporary.resolve("certs");
     }
 
-    /** Runs {@code skep certs WORDS --dir FOLDER}; what it printed before is forgotten. */
+    /** Clears the captured output and runs {@code skep certs WORDS --dir DIR}. */
     private int certs(String... words) {
         List<String> arguments = new ArrayList<>(List.of("certs"));
         arguments.addAll(List.of(words));

@@ -25,9 +25,9 @@ public final class ContainerdFixture implements AutoCloseable {
     }
 
     /** Takes ownership of the directory, and deletes it on close. */
-    public ContainerdFixture(Path folder) throws IOException {
-        this.directory = folder;
-        process = new ContainerdProcess("containerd", folder.resolve("data"), folder.resolve("run"));
+    public ContainerdFixture(Path directory) throws IOException {
+        this.directory = directory;
+        process = new ContainerdProcess("containerd", directory.resolve("data"), directory.resolve("run"));
         containerd = new Containerd(process.socket(), "skep-test", loops);
         containerd
                 .version()

@@ -24,9 +24,9 @@ public final class ContainerRecordStore implements ContainerRecords {
 
     private final Path directory;
 
-    public ContainerRecordStore(Path folder) throws IOException {
-        this.directory = folder;
-        Files.createDirectories(folder);
+    public ContainerRecordStore(Path directory) throws IOException {
+        this.directory = directory;
+        Files.createDirectories(directory);
     }
 
     @Override

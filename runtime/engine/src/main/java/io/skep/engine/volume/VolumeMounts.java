@@ -68,14 +68,15 @@ public final class VolumeMounts implements MountProvider {
     /**
      * Removes the temporary mounts that a killed engine left.
      *
-     * @param folder holds mount points; does not survive a reboot
+     * @param directory holds mount points; does not survive a reboot
      */
-    public VolumeMounts(Volumes volumes, WriterFences fences, ImageMounts images, Path folder, ExecutorService executor)
+    public VolumeMounts(
+            Volumes volumes, WriterFences fences, ImageMounts images, Path directory, ExecutorService executor)
             throws IOException {
         this.volumes = volumes;
         this.fences = fences;
         this.images = images;
-        this.directory = folder;
+        this.directory = directory;
         this.executor = executor;
         MountedRoot.unmountStale(roots());
     }

@@ -71,7 +71,7 @@ public final class BuildWorkspace implements AutoCloseable {
     /**
      * Creates a workspace.
      *
-     * @param folder parent of the build's directory, which may need much disk space
+     * @param buildsDirectory parent of the build's directory, which may need much disk space
      * @param mounts directory for mount points
      */
     public BuildWorkspace(
@@ -80,30 +80,30 @@ public final class BuildWorkspace implements AutoCloseable {
             ImageStore store,
             Images images,
             LayerCache cache,
-            CacheDirectories cacheFolders,
-            Path folder,
+            CacheDirectories cacheDirectories,
+            Path buildsDirectory,
             Path mounts)
             throws IOException {
-        this.cacheDirectories = cacheFolders;
+        this.cacheDirectories = cacheDirectories;
         this.context = parts;
 
         this.images = images;
         this.cache = cache;
         this.mounts = mounts;
-        this.directory =
-                Files.createDirectories(folder.resolve(UUID.randomUUID().toString()));
+        this.directory = Files.createDirectories(
+                buildsDirectory.resolve(UUID.randomUUID().toString()));
         this.lease = store.lease(purpose(this.directory));
         this.stepLayers = new StepLayers(parts.layers(), new ContentStore(parts.containerd()), lease, mounts);
         this.stepContainers = new StepContainers(
                 parts, containers, stepLayers, this.directory.getFileName().toString());
     }
 
-    private static String purpose(Path folder) {
-        return "build " + folder;
+    private static String purpose(Path buildDirectory) {
+        return "build " + buildDirectory;
     }
 
     /** Cleans up after the builds of a killed engine. */
-    public static void removeStale(Path folder, Path mounts, Containers containers, ImageStore store)
+    public static void removeStale(Path buildsDirectory, Path mounts, Containers containers, ImageStore store)
             throws IOException, InterruptedException {
         for (Container each : containers.all()) {
             if (each.isBuildStep()) {
@@ -116,14 +116,14 @@ public final class BuildWorkspace implements AutoCloseable {
         }
         // Only after removing the containers: for a step with secrets, these mounts hold the runtime's state.
         MountedRoot.unmountStale(mounts);
-        if (Files.isDirectory(folder)) {
-            try (DirectoryStream<Path> builds = Files.newDirectoryStream(folder)) {
+        if (Files.isDirectory(buildsDirectory)) {
+            try (DirectoryStream<Path> builds = Files.newDirectoryStream(buildsDirectory)) {
                 for (Path build : builds) {
                     // Collect synchronously, because an idle containerd may not run garbage collection for a long time.
                     store.lease(purpose(build)).releaseAll(purpose(build), true);
                 }
             }
-            AtomicFiles.deleteTree(folder);
+            AtomicFiles.deleteTree(buildsDirectory);
         }
     }
 
@@ -279,7 +279,7 @@ public final class BuildWorkspace implements AutoCloseable {
     public CacheDirectory cacheDirectory(CacheRequest request, boolean isFresh)
             throws IOException, InterruptedException {
         return cacheDirectories.acquire(
-                request.id(), request, isFresh && freshDirectories.add(request.id()), folder -> {});
+                request.id(), request, isFresh && freshDirectories.add(request.id()), target -> {});
     }
 
     /**
@@ -292,7 +292,7 @@ public final class BuildWorkspace implements AutoCloseable {
             throws IOException, InterruptedException {
         String basis = String.join("\0", request.id(), tree.chainId(), ConfinedRoot.clean(path));
         return cacheDirectories.acquire(
-                basis, request, isFresh && freshDirectories.add(basis), folder -> fill(folder, tree, path));
+                basis, request, isFresh && freshDirectories.add(basis), target -> fill(target, tree, path));
     }
 
     private void fill(Path target, Tree tree, String path) throws IOException {

@@ -253,9 +253,9 @@ final class ExecsTest {
                         EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.INVALID))
                 .hasMessageContaining("exec: \"nosuch\": executable file not found in $PATH");
         assertThat(missing.inspect().getExitCode()).isEqualTo(127);
-        Exec folder = engine.instance.execs.create(container, command("/etc").build());
-        assertThatThrownBy(() -> folder.start(0, 0)).isInstanceOf(EngineException.class);
-        assertThat(folder.inspect().getExitCode()).isEqualTo(126);
+        Exec directory = engine.instance.execs.create(container, command("/etc").build());
+        assertThatThrownBy(() -> directory.start(0, 0)).isInstanceOf(EngineException.class);
+        assertThat(directory.inspect().getExitCode()).isEqualTo(126);
         assertThatThrownBy(() -> engine.instance.execs.create(container, ExecConfig.getDefaultInstance()))
                 .hasMessage("No exec command specified");
         assertThatThrownBy(() -> engine.instance.execs.require("feed")).hasMessage("No such exec instance: feed");

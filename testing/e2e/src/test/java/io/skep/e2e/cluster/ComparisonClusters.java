@@ -25,7 +25,7 @@ final class ComparisonClusters implements AutoCloseable {
     private final Lab skep;
     private final Lab docker;
 
-    /** Makes the hosts and starts their engines, which are in no swarm yet; all are asked with that docker CLI. */
+    /** Creates the hosts and starts their engines, outside any swarm. All commands use that docker CLI. */
     ComparisonClusters(String cli) {
         skep = new Lab("opsk", cli);
         docker = new Lab("opdk", cli);
@@ -42,16 +42,17 @@ final class ComparisonClusters implements AutoCloseable {
         worker.load(lab.image());
     }
 
-    /** Runs a command on both managers and returns what both answered. */
+    /** Runs a command on both managers, and returns their identical result. */
     Shell.Result assertSameResult(String line) {
         return assertSameResult(1, line);
     }
 
     /**
-     * Runs a command on both and returns what both answered.
+     * Runs a command in both clusters, and returns their identical result.
      *
-     * @param host number of the host in each cluster that is asked
-     * @param line arguments of docker; {@code 'x y'} is one, {@code {net}} and {@code {host}} begin addresses and names
+     * @param host the number of the target host in each cluster
+     * @param line arguments of docker; {@code 'x y'} is one argument, and {@code {net}} and {@code {host}} are the
+     *     prefixes of addresses and host names
      */
     Shell.Result assertSameResult(int host, String line) {
         CompletableFuture<Shell.Result> other =
@@ -65,8 +66,8 @@ final class ComparisonClusters implements AutoCloseable {
     }
 
     /**
-     * Returns the events since then that both tell: "action map[attribute:value …]". Changes without an attribute but
-     * the name are left out: how often an object is written on its way is each manager's own affair.
+     * Returns the events that both clusters report since then, as "action map[attribute:value …]". Updates with no
+     * attribute but the name are omitted, because the number of intermediate writes differs between implementations.
      */
     List<String> events(Instant since, String filters) {
         String line = "events --since " + since.getEpochSecond() + " --until "
@@ -83,19 +84,19 @@ final class ComparisonClusters implements AutoCloseable {
                 .toList();
     }
 
-    /** Runs a command that both refuse in the same words, among them these. */
+    /** Runs a command that must fail in both clusters with the same error, which contains the text. */
     void assertBothFail(String text, String line) {
-        // Clients before 25 have words of their own for what is not there.
+        // Clients before 25 print their own "not found" message.
         String older = text.endsWith("not found") ? "No such " : text;
         assertThat(assertSameResult(line).expectFailure()).as(line).containsAnyOf(text, older);
     }
 
-    /** Runs a command that both answer with this output. */
+    /** Runs a command that must print this output in both clusters. */
     void assertBothPrint(String output, String line) {
         assertThat(assertSameResult(line).expect()).as(line).isEqualTo(output);
     }
 
-    /** Runs a command until both answer with this output. */
+    /** Repeats a command until it prints this output in both clusters. */
     void awaitOutput(String output, String line) {
         for (Lab lab : List.of(docker, skep)) {
             Await.untilEquals(
@@ -103,7 +104,7 @@ final class ComparisonClusters implements AutoCloseable {
         }
     }
 
-    /** Lets the workers join. */
+    /** Joins each worker to its cluster. */
     void join() {
         for (Lab lab : List.of(docker, skep)) {
             String token =
@@ -122,7 +123,7 @@ final class ComparisonClusters implements AutoCloseable {
         awaitOutput("Ready", "node ls --filter role=worker --format {{.Status}}");
     }
 
-    /** Returns a stock engine that has images. */
+    /** Returns a Docker Engine that has the test images. */
     LabHost dockerWorker() {
         return docker.host(2);
     }

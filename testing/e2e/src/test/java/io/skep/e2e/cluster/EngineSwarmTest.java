@@ -34,7 +34,7 @@ class EngineSwarmTest {
         lab.close();
     }
 
-    /** Starts a registry and a Docker Engine on a host, which fills it; returns the name of the image without tag. */
+    /** Starts a registry and pushes an image to it from a new Docker Engine. Returns the image name without a tag. */
     private String imageFrom(LabHost docker) throws Exception {
         LabRegistry registry = new LabRegistry(lab);
         registries.add(registry);
@@ -123,8 +123,7 @@ class EngineSwarmTest {
                 .containsAll(containers);
         assertThat(second.docker("exec", containers.getFirst(), "hostname").expect())
                 .isEqualTo(worker.name());
-        // A busy machine may need longer to start a daemon than a node may be away: whoever expects that asks for
-        // patience.
+        // On a busy machine, restarting a daemon can take longer than the default heartbeat timeout.
         first.docker("swarm", "update", "--dispatcher-heartbeat", "60s").expect();
         worker.kill();
         worker.restart();
@@ -239,7 +238,7 @@ class EngineSwarmTest {
         assertThat(worker.docker("ps", "-q", "--no-trunc").lines()).hasSize(4).containsAll(containers);
     }
 
-    /** On nodes of both kinds, each of which has settings of its own under the same name. */
+    /** Skep and Docker nodes each have a local network of the same name, with different settings. */
     @Test
     void attachesServiceToNodeLocalNetwork() {
         LabSwarm swarm = new LabSwarm(lab);
@@ -288,7 +287,7 @@ class EngineSwarmTest {
                 .expect();
     }
 
-    /** By a manager of Skep, on nodes of both kinds. */
+    /** Uses a Skep manager, with Skep and Docker workers. */
     @Test
     void pullsPrivateImageWithServiceCredentials() throws Exception {
         LabHost manager = lab.add(1);

@@ -126,7 +126,7 @@ class FaultToleranceTest {
                 LabSwarm.SOON,
                 () -> swarm.node(other, leader).equals("Down Drain Unreachable"),
                 () -> swarm.nodes(other).toString());
-        // The next leader found that out, and did not wait for reports that stay away.
+        // The new leader detected the loss without waiting for the heartbeat timeout.
         assertThat(managerLogs()).contains("manager is unreachable, reporting its node as lost node.id=" + id);
         assertThat(swarm.leader(other)).isNotSameAs(leader);
         assertThat(leader.docker("service", "create", "--detach", "--name", "lost", "bb:1")
@@ -160,7 +160,7 @@ class FaultToleranceTest {
                         == 4,
                 () -> asked.docker("service", "ps", "steady").out());
         assertThat(swarm.node(asked, dead)).startsWith("Down");
-        // Its connection said so, long before the next heartbeat was due.
+        // The broken connection revealed the loss long before the next heartbeat was due.
         assertThat(managerLogs()).contains("session expired node.id=" + id + ": node is unreachable");
         dead.powerOn();
         dead.restart();
@@ -300,7 +300,7 @@ class FaultToleranceTest {
     @Test
     @Order(8)
     void survivesAddressChangeOfEveryManager() {
-        // In the second round, what a manager remembers of the others is older than what its log says.
+        // In the second round, a manager's cached peer addresses are older than those in its Raft log.
         for (int i = 1; i <= 6; i++) {
             String address = lab.net() + ".10" + i;
             LabHost host = lab.host((i - 1) % 3 + 1);
@@ -319,7 +319,7 @@ class FaultToleranceTest {
                                     "{{.ManagerStatus.Addr}} {{.ManagerStatus.Reachability}}")
                             .out()
                             .strip());
-            // A worker finds another manager only by what it was told before its own went away.
+            // A worker fails over only to addresses that it received before it lost its manager.
             for (LabHost worker : swarm.workers()) {
                 Await.until(
                         worker.name() + " was told the new address",

@@ -118,7 +118,7 @@ class ManagerOperationsTest {
                 LabSwarm.SOON,
                 () -> nodes(lab.host(1)).stream().anyMatch(node -> node.startsWith(left + " Down")),
                 () -> nodes(lab.host(1)).toString());
-        // What was forced out is a manager in name still, as in Docker: it is demoted before it is removed.
+        // As in Docker, a manager that left by force keeps its role, and must be demoted before it is removed.
         lab.host(1).docker("node", "demote", left);
         Await.until(
                 "the node is removed",
@@ -270,7 +270,7 @@ class ManagerOperationsTest {
                 .toList();
     }
 
-    /** Returns what {@code node ls} shows of a manager; empty for a worker, and while there is no answer. */
+    /** Returns the manager status in {@code node ls}; empty for a worker, or if the request fails. */
     private static String manager(LabHost asked, LabHost host) {
         return nodes(asked).stream()
                 .map(line -> line.split(" ", -1))

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MonitoringTest {
-    /** They time dockerd's internals, which Skep does not have. */
+    /** Metrics of dockerd's internals, which Skep does not have. */
     private static final Set<String> DOCKER_ONLY = Set.of(
             "engine_daemon_health_check_start_duration_seconds",
             "engine_daemon_host_info_functions_seconds",

@@ -18,14 +18,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * What each docker command about a cluster says, in the words of a stock Docker Swarm that gets the same commands. A
- * command line here is one that both clusters answered alike, in status, output and errors; the few places where Skep
- * means to differ are not in it.
+ * Runs the docker CLI's cluster commands against Skep and Docker Swarm, and requires the same exit status, output and
+ * errors. Intentional differences are not covered.
  */
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-// The class that runs them with another client has the same hosts.
+// The subclass uses the same host names.
 @ResourceLock("twins")
 class OperationsTest {
     private static final String CREATE = "service create --detach --quiet --no-resolve-image --name subject ";
@@ -39,7 +38,7 @@ class OperationsTest {
         twins = new ComparisonClusters(cli());
     }
 
-    /** The docker CLI that asks. */
+    /** Returns the docker CLI under test. */
     String cli() {
         return "docker";
     }
@@ -49,7 +48,7 @@ class OperationsTest {
         twins.close();
     }
 
-    /** The tests of the API hold Skep to the same answers. */
+    /** The API tests check Skep against the same expectations. */
     @Test
     @Order(1)
     void clientRequestExpectationsMatchDocker() throws IOException {
@@ -135,7 +134,7 @@ class OperationsTest {
         assertThat(twins.assertSameResult("swarm unlock-key").out()
                         + twins.assertSameResult("swarm unlock-key").err())
                 .contains("no unlock key is set");
-        // Each cluster has a root of its own; both print it as one certificate.
+        // The root CAs differ, so only the format is checked.
         assertThat(twins.skep().docker("swarm", "ca").expect())
                 .startsWith("-----BEGIN CERTIFICATE-----")
                 .endsWith("-----END CERTIFICATE-----");

@@ -156,7 +156,7 @@ class DevicesTest {
                 .isEqualTo(seen.getFirst());
     }
 
-    /** Docker 28 applies the spec before it sets the user, and so loses both. */
+    /** Docker 28 applies the CDI spec before it sets the user, so the user gets neither. */
     @Test
     void theContainersUserGetsTheDeviceAndItsGroups() {
         manager.docker(

@@ -79,7 +79,7 @@ final class Browser implements AutoCloseable {
         Matcher port = PORT.matcher("");
         while (!port.reset(Objects.requireNonNull(output.readLine(), "chromedriver did not start"))
                 .find()) {
-            // Its version comes first.
+            // Skips the version banner.
         }
         String server = "http://127.0.0.1:" + port.group(1) + "/session";
         List<String> flags = new ArrayList<>(FLAGS);

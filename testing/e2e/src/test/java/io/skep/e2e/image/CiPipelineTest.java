@@ -70,7 +70,7 @@ class CiPipelineTest {
             stock.docker("pull", "-q", base).expect();
             assertThat(stock.docker("pull", base + "0").expectFailure()).contains("manifest 10 not found");
         }
-        // From here on there is nothing outside.
+        // The upstream registry is stopped from here on.
         assertThat(second.docker("pull", base + "0").expectFailure())
                 .contains("is not cached and the upstream request failed");
         ship(base, "honey");
@@ -141,7 +141,7 @@ class CiPipelineTest {
         return "git://" + second.address() + "/app";
     }
 
-    /** Pushes a commit, and sees it run on each board as it was built on one of its kind. */
+    /** Pushes a commit, and checks that each node runs the image built for its platform. */
     private void ship(String base, String word) throws IOException {
         Path work = Files.createDirectories(lab.state().resolve("app"));
         Files.writeString(work.resolve("stack.yml"), APP);

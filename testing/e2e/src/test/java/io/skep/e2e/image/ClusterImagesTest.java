@@ -57,7 +57,7 @@ class ClusterImagesTest {
             manager.load(lab.image());
             manager.docker("tag", "bb:1", image).expect();
             manager.docker("push", "-q", image).expect();
-            // The command line has the configuration read to learn the platform.
+            // The docker CLI's platform lookup fetches the image configuration.
             String configuration = "/blobs/"
                     + manager.docker("inspect", "-f", "{{.Id}}", "bb:1").lines().getFirst();
             manager.docker("rmi", "-f", image, "bb:1", "bb:2", "bb:latest").expect();
@@ -151,7 +151,7 @@ class ClusterImagesTest {
         return state.get();
     }
 
-    /** The board says that it is another one; what runs there are programs of this machine all the same. */
+    /** The node only reports another architecture; it still runs this machine's binaries. */
     private void aBoardOfAnotherPlatformBuildsForIt(LabSwarm swarm, LabHost manager, LabRegistry registry)
             throws IOException {
         lab.add(4)

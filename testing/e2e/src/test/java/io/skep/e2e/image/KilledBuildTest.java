@@ -79,7 +79,7 @@ class KilledBuildTest {
                 context.toString());
     }
 
-    /** Returns what only a running build has, by its kind. */
+    /** Returns the temporary resources of a running build, by kind. */
     private Map<String, List<String>> held() {
         return Map.of(
                 "containers", host.containerd("containers", "ls", "-q"),

@@ -113,7 +113,7 @@ final class MockRegistry {
         return List.of(profile.server, URI.create(profile.realm).getHost(), profile.storage);
     }
 
-    /** Describes the credentials of a request, without what is random. */
+    /** Describes the credentials of a request, without their random parts. */
     synchronized String credentials(Request request) {
         String header = request.header("Authorization");
         if (header.startsWith("Basic ")) {

@@ -22,7 +22,7 @@ final class RegistryScenario {
     private static final String BEE = password("honey");
     private static final String WRONG = password("vinegar");
 
-    /** Large enough for an engine to ask before it sends the layer. */
+    /** Large enough that an engine checks for the layer before uploading it. */
     private static final int PUSHED_BYTES = 1_200_000;
 
     private static final Pattern MESSAGE = Pattern.compile("\"message\":\"((?:[^\"\\\\]|\\\\.)*+)\"");

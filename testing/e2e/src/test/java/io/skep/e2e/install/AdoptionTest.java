@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Adopts an autolocked Docker swarm with one manager under traffic, and undoes that. Run by bin/cluster-faults. */
+/** Adopts an autolocked Docker swarm with one manager under traffic, and undoes the adoption. */
 @Tag("privileged")
 @Tag("slow")
 @EnabledIfSystemProperty(

@@ -297,7 +297,7 @@ final class ClusterFaultsTest {
         }
     }
 
-    /** The hosts share this machine's processors, so each installation also waits, as a board does for its own. */
+    /** The hosts share this machine's CPUs, so a sleep simulates the installation time of a slow host. */
     @Test
     void measuresThreeAndTenHosts() throws IOException {
         for (int count : List.of(3, 10)) {

@@ -64,7 +64,7 @@ class InstallTest {
             assertThat(board.docker("ps").expectFailure()).contains("Permission denied");
             board.shell("usermod --append --groups skep pi").expect();
             board.docker("load", "-i", lab.image().toString()).expect();
-            // The end of the input has to arrive, and the output after it.
+            // EOF on stdin must reach the container, and later output must still come back.
             assertThat(board.docker("run", "--rm", "-i", "bb:1", "sh", "-c", "cat; echo ended")
                             .expect())
                     .isEqualTo("ended");
@@ -169,7 +169,7 @@ class InstallTest {
 
     @Test
     void installsManagerFromArchiveWithCertificates() throws Exception {
-        // It has Java inside; what follows runs with that.
+        // The following commands use the archive's bundled Java.
         Path archive = directory.resolve(ARCHIVE);
         shell("tar -xz <" + archive);
         assertThat(shell("env -i PATH=/usr/bin:/bin bash -c '. $PWD/skep/bin/lib/common; find_jdk; echo $JAVA_HOME'"))
@@ -183,7 +183,7 @@ class InstallTest {
         shell("install -d -m 700 etc/certs && cp skep-certs/machines/oak/*.* etc/certs/");
         shell("cp etc/certs/daemon.json etc/daemon.json && ln -s " + directory + "/skep/bin/skepd skepd");
         shell("skep/bin/lib/train");
-        // Neither an upgrade in place nor a copy, whose cache does not suit it any more, has anything to complain of.
+        // Neither an in-place upgrade nor a copy, whose AOT cache is invalid, may print a warning.
         shell("tar -xz <" + archive + " && cp -r skep copy");
         assertThat(shell("copy/bin/skep --version 2>&1")).startsWith("skep ").doesNotContain("\n");
         assertThat(shell("mv skep moved && moved/bin/skepd --version 2>&1 && mv moved skep"))
@@ -224,7 +224,7 @@ class InstallTest {
                 .startsWith("time=");
     }
 
-    /** Runs a line of bash in the folder, as machines without Maven would. */
+    /** Runs a line of bash in the temporary directory, outside the source tree. */
     private static String shell(String line) {
         return Shell.run(Duration.ofMinutes(5), Map.of(), List.of("bash", "-c", "cd " + directory + " && " + line))
                 .expect();

@@ -28,7 +28,7 @@ class StoredDataTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5})
     void readsDataOfEveryStoredFormat(int format) throws Exception {
-        // Both names are in the data.
+        // The stored data contains this host name prefix and subnet.
         try (Lab lab = Lab.onSubnet("stored", "10.97.0")) {
             LabHost host = lab.add(1);
             Path root = Files.createDirectories(host.directory().resolve("data"));

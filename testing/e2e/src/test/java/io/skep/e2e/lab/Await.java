@@ -12,8 +12,8 @@ public final class Await {
     private Await() {}
 
     /**
-     * Waits until the condition holds; what {@code seen} tells is in the failure. It rests for longer than asking took:
-     * most conditions start a program, which takes the processor from what is awaited.
+     * Waits until the condition holds; the failure message includes the result of {@code seen}. The pause between
+     * checks grows with their duration, because most checks start a process that competes with the daemons for CPU.
      */
     public static void until(String what, Duration timeout, Supplier<Boolean> condition, Supplier<String> seen) {
         long end = System.nanoTime() + timeout.toNanos();
@@ -30,7 +30,7 @@ public final class Await {
         }
     }
 
-    /** Waits until the supplier gives what is expected. */
+    /** Waits until the supplier returns the expected value. */
     public static <T> void untilEquals(String what, Duration timeout, T expected, Supplier<T> actual) {
         until(what, timeout, () -> expected.equals(actual.get()), () -> String.valueOf(actual.get()));
     }

@@ -10,7 +10,7 @@ import java.util.Map;
 public enum EngineKind {
     SKEP,
     DOCKER,
-    /** Fetches the images of services, as Docker does unless it is told otherwise. */
+    /** A Docker Engine that pulls the images of services, as it does by default. */
     DOCKER_WITH_REGISTRY;
 
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
@@ -32,7 +32,7 @@ public enum EngineKind {
         return command;
     }
 
-    /** Returns what starts Skep as a node that runs containers itself. */
+    /** Returns the command line of a Skep node with a container engine. */
     static List<String> commandWithContainers(LabHost host, String cgroupParent) {
         List<String> command =
                 new ArrayList<>(List.of(skepd(), "--engine", "containerd", "--cgroup-parent", cgroupParent));
@@ -44,7 +44,9 @@ public enum EngineKind {
         return List.of("--data-root", host.directory() + "/data", "-H", host.socket(), "--pidfile", "/run/docker.pid");
     }
 
-    /** Returns the daemon's launcher, which has built the daemon: what starts it on a host shall not wait for that. */
+    /**
+     * Returns the daemon's launcher. Builds the daemon first, so that the build does not count against a start timeout.
+     */
     public static synchronized String skepd() {
         String skepd = Path.of(System.getProperty("skep.home"), "bin/skepd").toString();
         if (!built) {

@@ -28,13 +28,13 @@ public final class Lab implements AutoCloseable {
     /**
      * Creates a lab on a free subnet.
      *
-     * @param prefix begins the names of its hosts; unique among the labs of the machine, at most 6 characters
+     * @param prefix the prefix of its host names; unique among the labs of the machine, at most 6 characters
      */
     public Lab(String prefix) {
         this(prefix, "docker");
     }
 
-    /** Makes a lab whose engines are asked with another docker CLI than the one that the shell finds first. */
+    /** Creates a lab that uses this docker CLI instead of the one on the PATH. */
     public Lab(String prefix, String cli) {
         this(prefix, LabSubnets.allocate(), cli);
     }
@@ -95,7 +95,7 @@ public final class Lab implements AutoCloseable {
         return add(number, "--root", newerDebian());
     }
 
-    /** Adds a host for Skep among the newer programs of that Debian: containerd 2, runc, nftables. */
+    /** Adds a host for Skep with the newer Debian's containerd 2, runc and nftables. */
     public LabHost addNewerDebian(int number) {
         return add(
                 number, "--root", newerDebian(), "--with", HOME.toString(), "--with", System.getProperty("java.home"));
@@ -132,7 +132,7 @@ public final class Lab implements AutoCloseable {
         return file;
     }
 
-    /** Writes an image that has programs and folders of this machine too. */
+    /** Writes an image that also contains these binaries and directories of this machine. */
     public Path image(String name, List<String> with) {
         Path file = state.resolve(name.replace(':', '-') + ".tar");
         List<String> command = new ArrayList<>(List.of("image", file.toString()));
@@ -142,7 +142,7 @@ public final class Lab implements AutoCloseable {
         return file;
     }
 
-    /** Gives the command line its plugin, so that it builds through the door of BuildKit. */
+    /** Installs the buildx plugin, so that the docker CLI builds through the BuildKit API. */
     public void installBuildx() throws IOException {
         Path plugins = Files.createDirectories(state().resolve("docker-config/cli-plugins"));
         Files.createSymbolicLink(plugins.resolve("docker-buildx"), buildx());
@@ -167,7 +167,7 @@ public final class Lab implements AutoCloseable {
         onDisks("powerloss", of);
     }
 
-    /** Makes the disks of hosts fail for good; after {@link #losePower} and power on they work again. */
+    /** Makes all writes to the hosts' disks fail, until {@link #losePower} and the next boot. */
     public void failDisks(List<LabHost> of) {
         onDisks("diskloss", of);
     }

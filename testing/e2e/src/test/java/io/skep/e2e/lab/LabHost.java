@@ -61,7 +61,7 @@ public final class LabHost {
         return new SocketApi(socket);
     }
 
-    /** Starts an engine that answers on the socket of this host and waits for it. */
+    /** Starts an engine, and waits until it responds on this host's socket. */
     public void start(EngineKind engine, String... flags) {
         start(List.of(), engine, flags);
     }
@@ -120,12 +120,12 @@ public final class LabHost {
         hosts("stop");
     }
 
-    /** kill -9 of the engine; its containers may live on. */
+    /** Sends SIGKILL to the engine; its containers may keep running. */
     public void kill() {
         hosts("kill");
     }
 
-    /** Stops the engine without ending it; it does nothing until {@link #resume}. */
+    /** Suspends the engine with SIGSTOP until {@link #resume}. */
     public void pause() {
         hosts("pause");
     }
@@ -158,7 +158,7 @@ public final class LabHost {
         hosts("mend");
     }
 
-    /** Lets its cable lose packets and delay them, each way, until {@link #clearImpairment}. */
+    /** Adds packet loss and delay to the host's link in both directions, until {@link #clearImpairment}. */
     public void impair(int lossPercent, int delayMillis, int jitterMillis) {
         lab.hosts("impair", String.valueOf(number), String.valueOf(lossPercent), delayMillis + "+" + jitterMillis);
     }
@@ -204,8 +204,8 @@ public final class LabHost {
     }
 
     /**
-     * Returns what {@code skep net check} finds, once nothing changes any more: nothing when all is as it should be, or
-     * when no containers of Skep can run here by now.
+     * Returns the findings of {@code skep net check} once the network has settled; empty if there are none, or if the
+     * host runs no Skep container engine.
      */
     public String networkDifferences() {
         if (!runsContainers || !isRunning()) {

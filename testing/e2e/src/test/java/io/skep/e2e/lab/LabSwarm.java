@@ -27,8 +27,8 @@ public final class LabSwarm {
     }
 
     /**
-     * Makes hosts 1 to {@code managerCount} a cluster of managers of that engine, the next ones Docker workers: the
-     * last one with the newer Docker.
+     * Forms a cluster with managers of that engine on hosts 1 to {@code managerCount}, and Docker workers on the
+     * following hosts. The last worker runs the newer Docker.
      */
     public static LabSwarm form(Lab lab, EngineKind managerEngine, int managerCount, int workerCount) {
         LabSwarm swarm = new LabSwarm(lab);
@@ -74,8 +74,8 @@ public final class LabSwarm {
     }
 
     /**
-     * Returns host name → "status availability manager-status", as the given manager tells; empty while it gives no
-     * answer, as a manager that starts does.
+     * Returns "status availability manager-status" by host name, as that manager reports it; empty if the request
+     * fails, such as during startup.
      */
     public Map<String, String> nodes(LabHost via) {
         Map<String, String> nodes = new TreeMap<>();
@@ -91,12 +91,12 @@ public final class LabSwarm {
         return nodes;
     }
 
-    /** Returns "status availability manager-status" of one host, or the empty string when it is not there. */
+    /** Returns "status availability manager-status" of one host; empty if it is not listed. */
     public String node(LabHost via, LabHost host) {
         return nodes(via).getOrDefault(host.name(), "");
     }
 
-    /** Returns the manager that leads, as the given manager tells. */
+    /** Returns the leader, as that manager reports it. */
     public LabHost leader(LabHost via) {
         for (Map.Entry<String, String> node : nodes(via).entrySet()) {
             if (node.getValue().endsWith("Leader")) {
@@ -144,7 +144,7 @@ public final class LabSwarm {
                 () -> via.docker("service", "ps", "--no-trunc", service).out());
     }
 
-    /** Creates a service of a shell that ends at once on SIGTERM; with host networking it needs no overlay. */
+    /** Creates an idle service that exits at once on SIGTERM and needs no overlay network. */
     public void createService(LabHost via, String name, String... flags) {
         List<String> command = new ArrayList<>(List.of(
                 "service", "create", "--detach", "--no-resolve-image", "--endpoint-mode", "dnsrr", "--name", name));

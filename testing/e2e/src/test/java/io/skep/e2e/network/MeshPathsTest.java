@@ -58,7 +58,7 @@ class MeshPathsTest {
         manager.load(lab.image(IMAGE, List.of("/usr/bin/perl")));
         swarm.init(manager);
         swarm.join(worker, "worker");
-        // First, as nodes take their time to report it. The worker's session is an established connection.
+        // This comes first, because nodes report it with a delay. The worker's session is an established connection.
         Await.untilEquals(
                 "both nodes are ready",
                 LabSwarm.SOON,

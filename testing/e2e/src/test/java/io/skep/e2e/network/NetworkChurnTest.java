@@ -53,7 +53,7 @@ class NetworkChurnTest {
         swarm.init(manager);
         swarm.join(worker, "worker");
         manager.docker("network", "create", "-d", "overlay", "lasting").expect();
-        // Its containers have rules for each service that comes, and keep the network and the mesh on both nodes.
+        // Its containers get rules for each new service, and keep the network and the routing mesh on both nodes.
         swarm.createService(
                 manager, "stays", "--mode=global", "--network=lasting", "--endpoint-mode=vip", "--publish=8080:80");
         swarm.awaitRunning(manager, "stays", 2);
@@ -85,14 +85,16 @@ class NetworkChurnTest {
                 .toList();
     }
 
-    /** Which task of a service has which turn depends on who was heard of first. */
+    /** The order of a service's backends depends on the order in which their gossip arrived. */
     private static String withSortedTasks(String line) {
         return line.contains("numgen")
                 ? Stream.of(line.split("[ ,]+", -1)).sorted().collect(Collectors.joining(" "))
                 : line;
     }
 
-    /** The next ones are made while these go, so that addresses are used again at once. */
+    /**
+     * Creates and removes a batch of services. The next batch overlaps the removal, so addresses are reused at once.
+     */
     private void comeAndGo(int firstPort, int endPort) throws IOException {
         String network = "n" + firstPort;
         manager.docker("network", "create", "-d", "overlay", network).expect();

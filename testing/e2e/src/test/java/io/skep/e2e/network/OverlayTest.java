@@ -41,7 +41,9 @@ class OverlayTest {
                 deploy: {mode: global, endpoint_mode: dnsrr}
             """;
 
-    /** Opens connections to the addresses behind a folder and a port, and talks over each until that ends. */
+    /**
+     * Takes a directory, a port and addresses. Connects to each address, and sends lines until the connection closes.
+     */
     private static final String TALK = """
             folder=$0 port=$1; shift; mkdir -p $folder
             for address; do
@@ -58,7 +60,7 @@ class OverlayTest {
         lab.close();
     }
 
-    /** Returns what a shell in the container of a service on a host says. */
+    /** Returns the output of a shell command in a service's container on that host. */
     private static String in(LabHost host, String service, String command) {
         List<String> containers =
                 host.docker("ps", "-q", "--filter", "name=" + service).lines();
@@ -90,7 +92,7 @@ class OverlayTest {
                 .strip();
     }
 
-    /** As a name server for a whole house has it: tasks have addresses of the LAN, each node those of its own range. */
+    /** The setup of a DNS server for a LAN: tasks get LAN addresses, from a separate range on each node. */
     private void serveAtAddressesOfTheLan(List<LabHost> hosts) {
         LabHost first = hosts.getFirst();
         for (LabHost host : hosts) {
@@ -184,12 +186,12 @@ class OverlayTest {
         return lab.net() + "." + 64 * host.number();
     }
 
-    /** A daemon that is killed takes no connection with it, and the next one takes over what runs. */
+    /** Killing a daemon breaks no connection, and the restarted daemon adopts the running containers. */
     private void connectionsOutliveDaemons(LabHost first, LabHost second, LabHost guest) {
         first.docker("swarm", "update", "--dispatcher-heartbeat", "60s").expect();
         Path directory = lab.state().resolve("talk");
         for (LabHost host : List.of(first, second)) {
-            // To each task twice: by its own address, and by that of the service, which leads to one after the other.
+            // Two connections per task: one to its own address, and one through the round-robin VIP.
             List<String> talk =
                     new ArrayList<>(List.of("exec", "-d", client(host), "sh", "-c", TALK, "/tmp/talk", "7"));
             talk.addAll(addresses(host, "tasks.web"));
@@ -205,7 +207,7 @@ class OverlayTest {
             rotateKeys(first);
             host.kill();
             if (host != first) {
-                // It learns of that when it is back.
+                // The node receives the new keys after its restart.
                 rotateKeys(first);
             }
             host.restart();
@@ -220,7 +222,7 @@ class OverlayTest {
         assertThat(addresses(guest, "tasks.web")).hasSize(3);
     }
 
-    /** Gives the networks another key, under which everybody has to go on hearing each other. */
+    /** Rotates the network encryption keys; gossip must keep working. */
     private static void rotateKeys(LabHost manager) {
         try {
             assertThat(manager.api()
@@ -247,9 +249,9 @@ class OverlayTest {
     }
 
     /**
-     * Waits until something more has come back over each connection.
+     * Waits until each connection has received more data.
      *
-     * @param heard a line for each: who answered, and how often since
+     * @param heard one line per connection, with the server's name and the number of responses
      */
     private static void awaitMore(Supplier<List<String>> heard) {
         List<String> before = heard.get();

@@ -24,7 +24,7 @@ class PublishedPortsTest {
     private static final int REPLICAS = 10;
     private static final int UPDATES = Integer.getInteger("skep.soak.updates", 1);
 
-    /** Says its name, and who asks as well; ends at once when it is told to. */
+    /** Responds with its host name and the client's address. Exits at once on SIGTERM. */
     private static final String SERVER = """
             mkdir -p /www/cgi-bin
             printf '#!/bin/sh\\necho\\necho "$(hostname) $REMOTE_ADDR"\\n' >/www/cgi-bin/who

@@ -45,7 +45,7 @@ public class StacksTest {
         void run(int index) throws Exception;
     }
 
-    /** Does a step for several at the same time. */
+    /** Runs several instances of a step concurrently. */
     private static void atOnce(int count, Step step) throws Exception {
         try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<?>> all = new ArrayList<>();
@@ -89,7 +89,7 @@ public class StacksTest {
                 () -> page(at, port, name));
     }
 
-    /** Asks everything that all nodes answer, whichever of them the tasks are on. */
+    /** Requests each published service through one node, wherever its tasks run. */
     private void awaitAnswers(LabHost by, List<LabHost> hosts) {
         String[] agents = hosts.stream().map(host -> host.name() + " has ").toArray(String[]::new);
         awaitPage(by, 80, "monitor.home", agents);
@@ -105,7 +105,7 @@ public class StacksTest {
                 .contains("refs/heads/main");
     }
 
-    /** Pushes a repository by one node, which the CI server finds and builds. */
+    /** Pushes a repository through one node, for the CI server to build. */
     private void push(LabHost by) throws IOException {
         Path work = Files.createDirectories(lab.state().resolve("app"));
         Files.writeString(work.resolve("build.sh"), "echo built for the hive");
@@ -161,7 +161,7 @@ public class StacksTest {
                 () -> first.docker("service", "ls").out());
         atOnce(3, i -> awaitAnswers(hosts.get(i), hosts));
 
-        // An image that one node pushes to "itself" is there for all of them, though the registry is on the third.
+        // Every node reaches the registry on loopback, although it runs on the third node.
         first.docker("tag", "home:1", "127.0.0.1:5000/home:1").expect();
         first.docker("push", "-q", "127.0.0.1:5000/home:1").expect();
         second.docker("pull", "-q", "127.0.0.1:5000/home:1").expect();
@@ -184,7 +184,7 @@ public class StacksTest {
                 () -> first.docker("service", "ps", "--no-trunc", "forge_registry")
                         .out());
 
-        // Who changes a stack's file often removes it and deploys it again at once.
+        // Users often redeploy a stack right after removing it.
         first.docker("stack", "rm", "vote").expect();
         deploy(second, "vote");
         awaitPage(third, 8082, "any", "bees");

@@ -40,7 +40,7 @@ record StandInProject(JsonView model) {
                         new JsonView(other).text("depends_on", key, "condition").equals(condition));
     }
 
-    /** Each service listens on a port of its own, which shows whom a name leads to. */
+    /** Each service listens on its own port, which shows the service that a name resolves to. */
     private int probePort(String key) {
         return PROBE_PORT_MIN + List.copyOf(model.fields("services").keySet()).indexOf(key);
     }

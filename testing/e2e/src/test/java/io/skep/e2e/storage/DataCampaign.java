@@ -47,7 +47,7 @@ final class DataCampaign {
         this.faults = new DataFaults(cluster, client, random, DataCampaign::log);
     }
 
-    /** Usage: {@code DataCampaign SECONDS SEED FOLDER [MANAGERS]}. Exits with 1 if there is a finding. */
+    /** Usage: {@code DataCampaign SECONDS SEED DIRECTORY [MANAGERS]}. Exits with 1 if there is a finding. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         List<Integer> phases = arguments.length > 3 ? List.of(Integer.valueOf(arguments[3])) : List.of(3, 1);
         Duration each = Duration.ofSeconds(Long.parseLong(arguments[0])).dividedBy(phases.size());

@@ -66,7 +66,7 @@ class SharedVolumesTest {
                 .contains(reason);
     }
 
-    /** A volume at a place where the image has files to fill it with. */
+    /** A volume whose target has files in the image, which would be copied into it. */
     private String volume() {
         return "src=pool,dst=/etc,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=" + point;
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Because written values are unique, it also checks that each value has one version and each version has one value.
  */
 final class Linearizability {
-    /** Sets of placed operations that are remembered before the search gives up, which counts as a failure. */
+    /** The limit on memoized search states. Exceeding it counts as a failure. */
     private static final int REMEMBERED_MAX = 2_000_000;
 
     private record SearchState(BitSet placed, String state) {}
@@ -42,7 +42,7 @@ final class Linearizability {
 
         private @Nullable HistoryEvent next;
 
-        /** The end of an operation that began here; null when its outcome is unknown. */
+        /** The response to this invocation; null if the outcome is unknown. */
         private @Nullable HistoryEvent end;
 
         private HistoryEvent(int number, boolean begins, long nanos) {
@@ -176,7 +176,7 @@ final class Linearizability {
         return remembered.add(new SearchState(with, state));
     }
 
-    /** Begins and ends in their order; at the same time begins come first, for such operations overlap. */
+    /** Returns invocations and responses in time order. On a tie invocations come first, so the operations overlap. */
     private static List<HistoryEvent> points(List<RegisterOperation> history) {
         List<HistoryEvent> points = new ArrayList<>();
         for (int i = 0; i < history.size(); i++) {

@@ -221,7 +221,7 @@ class LinearizabilityTest {
         Random random = new Random(seed);
         List<RegisterOperation> some = random.nextBoolean() ? recorded(random, 6, 3) : arbitrary(random, 6);
         if (random.nextInt(3) == 0 && !some.isEmpty()) {
-            // Something that happened, told as if at another time.
+            // Moves a real operation to another time.
             int index = random.nextInt(some.size());
             RegisterOperation moved = some.get(index);
             long begin = random.nextInt(40);
@@ -244,7 +244,7 @@ class LinearizabilityTest {
         }
     }
 
-    /** Whether the rest of the operations can follow in some order, each after all that ended before it began. */
+    /** Whether the remaining operations have a valid order that respects real time. */
     private static boolean someOrderFits(List<RegisterOperation> all, List<RegisterOperation> placed, String state) {
         List<RegisterOperation> left = new ArrayList<>(all);
         placed.forEach(left::remove);
@@ -266,7 +266,7 @@ class LinearizabilityTest {
         return false;
     }
 
-    /** Records what clients see of a real register: effects at instants between begin and end. */
+    /** Generates a valid history: each operation takes effect between its invocation and its response. */
     private static List<RegisterOperation> recorded(Random random, int count, int clients) {
         List<RegisterOperation> operations = new ArrayList<>();
         long[] free = new long[clients];
@@ -325,7 +325,7 @@ class LinearizabilityTest {
                 seen.add(value.isEmpty() ? "x.0" : value);
             }
             if (action == Action.READ && effect[4] == 1) {
-                continue; // its instant may be outside of its time
+                continue; // it may take effect outside its interval
             }
             operations.add(new RegisterOperation(
                     wanted.client(),

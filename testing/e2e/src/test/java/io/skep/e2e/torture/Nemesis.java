@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Nemesis {
     /**
-     * How long a cluster whose parts all run again may take until every manager answers; most of it is for machines
-     * that are so busy that a JVM starts in twenty seconds.
+     * The time within which every manager must respond after all faults are healed. It allows for busy machines, on
+     * which a JVM takes twenty seconds to start.
      */
     static final Duration RECOVERY = Duration.ofMinutes(2);
 
@@ -92,21 +92,23 @@ final class Nemesis {
     private final Map<Link, String> rules = new HashMap<>();
     private final List<Health> health = new ArrayList<>();
 
-    /** The managers that a fault touches, or touched and that did not answer since, and how often each was broken. */
+    /**
+     * The managers that have an active fault or have not responded since one, each with the fault's sequence number.
+     */
     private final Map<LabHost, Integer> touched = new HashMap<>();
 
     private int breaks;
     private long probes;
 
-    /** The longest that the cluster took, after all was mended, until every manager took a write. */
+    /** The longest time from healing all faults until every manager accepted a write. */
     private long slowestRecoveryNanos;
 
     final Map<Fault, Integer> injected = new EnumMap<>(Fault.class);
 
     /**
-     * Makes a nemesis of the hosts of a lab, which have disks of their own.
+     * Creates a nemesis for a lab whose hosts have dedicated disks.
      *
-     * @param timeline is told each thing that is done
+     * @param timeline receives a description of each action
      */
     Nemesis(Lab lab, long seed, Consumer<String> timeline) {
         this.lab = lab;
@@ -130,9 +132,9 @@ final class Nemesis {
     }
 
     /**
-     * Breaks and mends until that time, or until it is told to stop.
+     * Injects and heals faults until that time, or until {@code stop} is true.
      *
-     * @throws AssertionError when the cluster does not recover, or an engine ended by itself
+     * @throws AssertionError if the cluster does not recover, or a daemon exited on its own
      */
     void run(long untilNanos, BooleanSupplier stop) {
         int rounds = 0;
@@ -171,7 +173,7 @@ final class Nemesis {
         }
     }
 
-    /** From a tenth of a second to six seconds, short ones as often as long ones. */
+    /** Returns a log-uniform duration from 0.1 to 6 seconds. */
     private long faultDurationMillis() {
         return Math.round(100 * Math.pow(60, random.nextDouble()));
     }
@@ -191,7 +193,7 @@ final class Nemesis {
         throw new IllegalStateException("the weights do not add up");
     }
 
-    /** One manager mostly, the leader every other time; sometimes two or all. */
+    /** Usually picks one manager, half the time the leader; sometimes two or all. */
     private List<LabHost> victims(Set<LabHost> taken) {
         int dice = random.nextInt(10);
         boolean leader = random.nextBoolean();
@@ -235,7 +237,7 @@ final class Nemesis {
         }
     }
 
-    /** Counts a manager as whole again as soon as it answers, unless it is broken again before. */
+    /** Marks a manager as recovered once it responds, unless another fault hits it first. */
     private void awaitAnswer(LabHost victim) {
         Integer broken;
         synchronized (health) {
@@ -313,7 +315,7 @@ final class Nemesis {
         host.restartWithoutWaiting();
     }
 
-    /** Every other time the disks hang before, so that much is on its way to them in that moment. */
+    /** Half the time the disks freeze first, so that many writes are in flight. */
     private Runnable losePower(List<LabHost> victims) {
         inParallel(victims, this::saveLogTail);
         if (random.nextBoolean()) {
@@ -344,7 +346,7 @@ final class Nemesis {
         };
     }
 
-    /** Keeps the newest file of the log as the engine wrote it, synced or not. */
+    /** Saves the newest Raft log file, including its unsynced data. */
     private void saveLogTail(LabHost host) {
         host.exec(
                 "sh",
@@ -357,12 +359,12 @@ final class Nemesis {
         return "f=$(find " + host.directory() + "/data -name 'log-0*' | sort | tail -n 1); [ -n \"$f\" ] || exit 0; ";
     }
 
-    /** Gives the newest file of the log an end such as a crash in the middle of a write leaves. */
+    /** Appends a torn write to the newest Raft log file. */
     private void appendTornTail(LabHost host, int kind, int size) {
         String kept = host.directory() + "/tail-of-log";
         String what = switch (kind) {
             case 0, 1 ->
-                // What was written and not synced, the first part of it.
+                // A prefix of the unsynced data.
                 "n=$(stat -c %s \"$f\"); [ \"$(basename \"$f\")\" = \"$(cat " + kept + ".name)\" ] || exit 0; "
                         + "tail -c +$((n + 1)) " + kept + " | head -c " + size + " >> \"$f\"; "
                         + "echo $(($(stat -c %s \"$f\") - n)) written bytes";
@@ -429,7 +431,7 @@ final class Nemesis {
         return () -> {};
     }
 
-    /** What a host does with packets that come from another. */
+    /** Sets a host's nftables verdict for packets from another host. */
     private void rule(LabHost at, LabHost from, String verdict) {
         boolean reject = verdict.startsWith("reject");
         rules.put(
@@ -478,7 +480,7 @@ final class Nemesis {
         return () -> victims.forEach(victim -> network(victim, "tc", "qdisc", "delete", "dev", "eth0", "root"));
     }
 
-    /** Runs a command in the network of a host, which is there also while the host is off. */
+    /** Runs a command in a host's network namespace, which also exists while the host is off. */
     private void network(LabHost host, String... command) {
         List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", host.name()));
         all.addAll(List.of(command));
@@ -512,12 +514,12 @@ final class Nemesis {
         return () -> {};
     }
 
-    /** Makes everything that writes to the disk of a host wait. */
+    /** Blocks all writes to a host's disk. */
     private void freezeDisk(LabHost victim) {
         victim.exec("fsfreeze", "-f", victim.directory() + "/data").expect();
     }
 
-    /** Waits until every manager takes a write and shows it, and has its engine running. */
+    /** Waits until every manager is running, accepts a write and reads it back. */
     private void assertRecovers() {
         timeline.accept("all is mended; the cluster is to answer");
         for (LabHost host : hosts) {

@@ -37,9 +37,9 @@ record RegisterOperation(
 
     /** The outcome of an operation as the client observed it. */
     enum Outcome {
-        /** It happened. */
+        /** The operation took effect. */
         DONE,
-        /** It was refused because of the state of the register: there already, another value, or not there. */
+        /** The operation was rejected because the register exists already, has another value, or is absent. */
         REFUSED,
         /** It may have happened, may happen at any later time, or never. */
         UNKNOWN
@@ -51,8 +51,8 @@ record RegisterOperation(
     }
 
     /**
-     * Returns the state of the register after this operation took effect in the given state, or null when it cannot
-     * have had its outcome there. An operation whose outcome is unknown is asked only whether it had its effect.
+     * Returns the register's state after this operation, or null if its outcome is impossible in the given state. An
+     * operation with an unknown outcome is treated as having taken effect.
      */
     @Nullable
     String apply(String state) {
@@ -73,7 +73,7 @@ record RegisterOperation(
         };
     }
 
-    /** One line of a history: begin and end in microseconds, who, where, what, outcome. */
+    /** Returns a line of a history: start and end in microseconds, client, manager, operation and outcome. */
     @Override
     public String toString() {
         String asked = switch (action) {

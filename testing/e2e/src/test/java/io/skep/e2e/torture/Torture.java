@@ -46,7 +46,7 @@ final class Torture {
      * Prepares a run.
      *
      * @param lab closed by the caller
-     * @param directory where everything is kept; the history only when something is found
+     * @param directory receives the run's files; the history is kept only if there is a finding
      */
     Torture(Lab lab, Duration duration, long seed, Path directory) {
         this.lab = lab;
@@ -55,7 +55,7 @@ final class Torture {
         this.directory = directory;
     }
 
-    /** Usage: {@code Torture SECONDS SEED FOLDER}. Ends with status 1 when something is found. */
+    /** Usage: {@code Torture SECONDS SEED DIRECTORY}. Exits with 1 if there is a finding. */
     public static void main(String[] arguments) {
         Duration duration = Duration.ofSeconds(Long.parseLong(arguments[0]));
         long seed = Long.parseLong(arguments[1]);
@@ -69,7 +69,7 @@ final class Torture {
         System.exit(good ? 0 : 1);
     }
 
-    /** Runs, prints figures, and returns what was found. */
+    /** Runs the test, prints statistics, and returns the findings. */
     List<String> run() {
         try {
             Files.createDirectories(directory);
@@ -177,7 +177,7 @@ final class Torture {
         }
     }
 
-    /** In the end, all managers show the same. */
+    /** Checks that all managers list the same objects. */
     private void compareManagers() {
         for (String path : List.of("/configs", "/services")) {
             Map<String, List<String>> shown = new TreeMap<>();

@@ -98,10 +98,10 @@ final class TortureClients implements AutoCloseable {
     private final List<long[]> gaps = new ArrayList<>();
 
     /**
-     * Makes the clients; {@link #start} starts them.
+     * Creates the clients; {@link #start} starts them.
      *
-     * @param record takes each operation, one a line
-     * @param complete takes each complete history of a register, on the thread of a client
+     * @param record receives one line per operation
+     * @param complete receives each complete history of a register, on a client's thread
      */
     TortureClients(List<SocketApi> managers, PrintWriter record, BiConsumer<String, List<RegisterOperation>> complete) {
         this.managers = List.copyOf(managers);
@@ -112,7 +112,7 @@ final class TortureClients implements AutoCloseable {
         }
     }
 
-    /** Starts clients: two that stay with each manager, and as many again that ask now one, now another. */
+    /** Starts four clients per manager: two that always use it, and two that switch between managers. */
     void start(long seed) {
         int client = 0;
         for (int round = 0; round < 4; round++) {
@@ -192,7 +192,7 @@ final class TortureClients implements AutoCloseable {
         }
     }
 
-    /** Returns what is to be written down, or null when nothing happened. */
+    /** Returns the operation to record, or null if it did not happen. */
     private @Nullable RegisterOperation operate(
             int client, int manager, Register register, Map<String, Observation> observations, Random random) {
         Observation observation = observations.get(register.name);
@@ -240,7 +240,7 @@ final class TortureClients implements AutoCloseable {
                 version = seen.version();
                 observations.put(register.name, seen);
             } else if (action == Action.READ && outcome == Outcome.REFUSED) {
-                outcome = Outcome.DONE; // it saw that there is nothing
+                outcome = Outcome.DONE; // the register is absent
                 observations.remove(register.name);
             } else if (action == Action.READ || wasNotTried(answer)) {
                 fail("answered " + answer.status() + " " + message(answer.body()));
@@ -281,7 +281,7 @@ final class TortureClients implements AutoCloseable {
         return refused ? Outcome.REFUSED : Outcome.UNKNOWN;
     }
 
-    /** Whether a manager said that it is none yet, which it does before it asks the leader for anything. */
+    /** Whether a starting node rejected the request as a non-manager, before it could reach the leader. */
     private static boolean wasNotTried(Response answer) {
         return answer.body().contains("This node is not a swarm manager");
     }
@@ -310,9 +310,7 @@ final class TortureClients implements AutoCloseable {
                                 + "\"Mode\":{\"Replicated\":{\"Replicas\":0}}}");
     }
 
-    /**
-     * Removes what is left of a register whose history is over, so that the state stays small; as far as that works.
-     */
+    /** Tries to delete a retired register, to keep the cluster state small. */
     private void deleteRegister(int manager, Register register) {
         try {
             managers.get(manager - 1)
@@ -322,7 +320,7 @@ final class TortureClients implements AutoCloseable {
         }
     }
 
-    /** Ends the clients and hands over the histories of the registers that are still in use. */
+    /** Stops the clients, and submits the histories of the registers that are still in use. */
     @Override
     public void close() {
         closed = true;
@@ -337,7 +335,7 @@ final class TortureClients implements AutoCloseable {
         threads.clear();
         for (Register register : registers) {
             if (register.givenUp) {
-                continue; // its last client has handed it over
+                continue; // its last client has submitted the history
             }
             complete.accept(register.kind + " " + register.name, register.history);
         }

@@ -72,7 +72,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- All other modules have finished by now or depend on this one. -->
+          <!-- The longest tests outside e2e, and mostly waiting for containers. -->
           <forkCount>2</forkCount>
           <jvm>${skep.test.jvm}</jvm>
           <systemPropertyVariables>

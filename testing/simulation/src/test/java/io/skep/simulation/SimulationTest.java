@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -73,6 +74,7 @@ class SimulationTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void seedPasses(long seed) {
         assertThat(SimulatedCluster.run(Plan.of(seed), null).describe())
                 .as("replay with: bin/simulate --seed %d --trace", seed)

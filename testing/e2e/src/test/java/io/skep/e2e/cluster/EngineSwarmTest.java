@@ -17,11 +17,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests Skep nodes that run containers, in a Skep cluster and as workers of Docker managers. */
 @ExtendWith(FailureDiagnostics.class)
+@Order(2)
 class EngineSwarmTest {
     private final Lab lab = new Lab("engsw");
     private final List<LabRegistry> registries = new ArrayList<>();

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(2)
 class FaultToleranceTest {
     private final Lab lab = new Lab("fail");
     private final LabSwarm swarm = new LabSwarm(lab);

@@ -76,7 +76,7 @@ class ClusterImagesTest {
             swarm.awaitRunning(manager, "built", 3);
             assertThat(manager.docker("service", "logs", "--raw", "built").lines())
                     .containsExactly("made here", "made here", "made here");
-            aBoardOfAnotherPlatformBuildsForIt(swarm, manager, registry);
+            aNodeOfAnotherPlatformBuildsForIt(swarm, manager, registry);
             aPrivateImageIsPassedOnOnlyWithItsCredentials(manager);
             tagsComeFromManagersFirst(manager, image);
         }
@@ -152,7 +152,7 @@ class ClusterImagesTest {
     }
 
     /** The node only reports another architecture; it still runs this machine's binaries. */
-    private void aBoardOfAnotherPlatformBuildsForIt(LabSwarm swarm, LabHost manager, LabRegistry registry)
+    private void aNodeOfAnotherPlatformBuildsForIt(LabSwarm swarm, LabHost manager, LabRegistry registry)
             throws IOException {
         lab.add(4)
                 .startWithContainers(

@@ -6,17 +6,14 @@ import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.HttpLoad;
 import io.skep.e2e.lab.LabRegistry;
 import java.io.IOException;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Adopts an autolocked Docker swarm with one manager under traffic, and undoes the adoption. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(
-        named = "skep.cluster.faults",
-        matches = "true",
-        disabledReason = "bin/test --long cluster-faults runs it")
+@Order(2)
 final class AdoptionTest {
     private static final String KEY = "--unlock-key-file key ";
     private static final String DOCKER_FILES =

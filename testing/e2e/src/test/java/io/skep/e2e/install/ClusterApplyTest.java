@@ -19,17 +19,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The life of one cluster under {@code skep cluster}, on hosts with real sshd and systemd. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(
-        named = "skep.cluster.faults",
-        matches = "true",
-        disabledReason = "bin/test --long cluster-faults runs it")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(2)
 final class ClusterApplyTest {
     private static final String DOCKER_SETTINGS = "{\"max-concurrent-uploads\": 2}";
 
@@ -155,6 +151,45 @@ final class ClusterApplyTest {
 
     @Test
     @Order(4)
+    void upgradesManagersFirstAndKeepsContainersRunning() {
+        host(1).dockerAsRoot("load", "-i", lab.image().toString()).expect();
+        laptop.docker(
+                "service create --quiet --name web --no-resolve-image --update-monitor 1ms --stop-signal KILL -p 8080:80"
+                        + " --constraint node.hostname==" + name(1) + " bb:1 httpd -f -h /etc");
+        String server = "pgrep --oldest httpd";
+        String pid = host(1).shell(server).expect();
+        long build = Long.parseLong(
+                host(1).shell("cat /usr/lib/skep/program/current").expect());
+        // A later build of the same sources differs only in its number. ClusterFaultsTest starts from a release.
+        lab.shell("""
+                mkdir later
+                deb=$(ls *.deb)
+                dpkg-deb --raw-extract $deb tree
+                mv tree/usr/lib/skep/packed/{%1$d,%2$d}
+                sed -i s/%1$d/%2$d/ tree/DEBIAN/control
+                dpkg-deb -Znone --build tree later/$deb
+                """.formatted(build, build + 1)).expect();
+
+        String output = laptop.apply(0, "--package later");
+
+        assertThat(output.lines().filter(line -> line.endsWith(": upgraded")))
+                .hasSize(3)
+                .endsWith(name(1) + ": upgraded");
+        for (int number : List.of(1, 2, 4)) {
+            assertThat(host(number)
+                            .shell("readlink /proc/$(systemctl show --value -p MainPID skepd)/exe")
+                            .expect())
+                    .isEqualTo("/usr/lib/skep/program/" + (build + 1) + "/java/bin/java");
+            assertThat(host(number)
+                            .shell("curl -sS -m 20 http://127.0.0.1:8080/passwd")
+                            .expect())
+                    .startsWith("root:");
+        }
+        assertThat(host(1).shell(server).expect()).isEqualTo(pid);
+    }
+
+    @Test
+    @Order(5)
     void resetAsksFirstAndKeepsVolumes() {
         host(1).dockerAsRoot("volume", "create", "kept").expect();
         String volume = host(1).dockerAsRoot("volume", "inspect", "-f", "{{.Mountpoint}}", "kept")

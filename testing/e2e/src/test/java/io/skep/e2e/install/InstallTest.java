@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
+import io.skep.e2e.lab.LabAddresses;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the installation steps in the README: archive, certificates, systemd service and first command. */
+@Order(2)
 class InstallTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final boolean ARM = System.getProperty("os.arch").equals("aarch64");
@@ -36,74 +36,78 @@ class InstallTest {
     @TempDir
     private static Path directory;
 
-    @BeforeAll
-    static void buildPackages() {
-        assertThat(shell(HOME + "/bin/package --fast --with-java --deb " + directory + "/skep.tar.gz")
-                        .lines())
-                .containsExactly(directory + "/skep.tar.gz", directory + "/" + ARCHIVE, directory + "/" + PACKAGE);
-        assertThat(shell("sha256sum --check SHA256SUMS").lines())
-                .containsExactlyInAnyOrder("skep.tar.gz: OK", ARCHIVE + ": OK", PACKAGE + ": OK");
+    private final Path packages = DebianLab.packages();
+
+    @Test
+    void listsThePackagesAndTheirChecksums() throws IOException {
+        List<String> names = List.of("skep.tar.gz", "skep-client.tar.gz", ARCHIVE, PACKAGE);
+        Path real = packages.toRealPath();
+
+        assertThat(Files.readAllLines(packages.resolve("output")))
+                .isEqualTo(names.stream().map(name -> real + "/" + name).toList());
+        assertThat(shell("cd " + packages + " && sha256sum --check SHA256SUMS").lines())
+                .containsExactlyInAnyOrderElementsOf(
+                        names.stream().map(name -> name + ": OK").toList());
     }
 
     @Test
     void theDebianPackageIsInstalledUsedOverSshUpgradedAndPurged() throws IOException {
         try (DebianLab lab = new DebianLab("deb")) {
-            DebianHost board = lab.addBare(1).getFirst();
-            Files.copy(directory.resolve(PACKAGE), board.directory().resolve("skep.deb"));
-            List<String> filesBefore = board.shell(FILES).lines();
-            assertThat(board.shell("SKEP_TRAIN=yes dpkg --install skep.deb 2>&1")
-                            .lines())
+            DebianHost host = lab.addBare(1).getFirst();
+            Files.copy(packages.resolve(PACKAGE), host.directory().resolve("skep.deb"));
+            List<String> filesBefore = host.shell(FILES).lines();
+            assertThat(host.shell("SKEP_TRAIN=yes dpkg --install skep.deb 2>&1").lines())
                     .filteredOn(line -> line.startsWith("skep: ") && !line.startsWith("skep: still creating"))
                     .satisfiesExactly(
                             line -> assertThat(line).startsWith("skep: creating the AOT cache"),
                             line -> assertThat(line).startsWith("skep: created the AOT cache"));
-            assertThat(board.shell("systemctl is-enabled skepd.{socket,service}; systemctl is-active skepd")
+            assertThat(host.shell("systemctl is-enabled skepd.{socket,service}; systemctl is-active skepd")
                             .lines())
                     .containsExactly("enabled", "enabled", "active");
 
-            assertThat(board.docker("ps").expectFailure()).contains("Permission denied");
-            board.shell("usermod --append --groups skep pi").expect();
-            board.docker("load", "-i", lab.image().toString()).expect();
+            assertThat(host.docker("ps").expectFailure()).contains("Permission denied");
+            host.shell("usermod --append --groups skep pi").expect();
+            host.docker("load", "-i", lab.image().toString()).expect();
             // EOF on stdin must reach the container, and later output must still come back.
-            assertThat(board.docker("run", "--rm", "-i", "bb:1", "sh", "-c", "cat; echo ended")
+            assertThat(host.docker("run", "--rm", "-i", "bb:1", "sh", "-c", "cat; echo ended")
                             .expect())
                     .isEqualTo("ended");
 
-            upgradeKeepsContainersAndSettings(board);
+            upgradeKeepsContainersAndSettings(host);
 
-            warningsHaveTheirPriorityInTheJournal(board);
-            aShutdownStopsContainersAndTheNextStartBringsThemBack(board);
+            warningsHaveTheirPriorityInTheJournal(host);
+            aShutdownStopsContainersAndTheNextStartBringsThemBack(host);
 
             // Containers outlive a stopped daemon, and the purge stops them all the same.
-            assertThat(board.shell("systemctl stop skepd.{socket,service}; dpkg --purge skep")
+            assertThat(host.shell("systemctl stop skepd.{socket,service}; dpkg --purge skep")
                             .expect())
                     .contains("skep: stopping all containers");
-            assertThat(board.shell("pgrep -a '^(containerd|httpd)' || nft list tables")
+            assertThat(host.shell("pgrep -a '^(containerd|httpd)' || nft list tables")
                             .expect())
                     .isEmpty();
-            assertThat(board.shell("systemctl is-active skepd.{socket,service}").out())
+            assertThat(host.shell("systemctl is-active skepd.{socket,service}").out())
                     .isEqualTo("inactive\ninactive\n");
-            assertThat(board.shell(FILES).lines()).isSubsetOf(filesBefore);
-            assertThat(board.directory().resolve("data")).isNotEmptyDirectory();
+            assertThat(host.shell(FILES).lines()).isSubsetOf(filesBefore);
+            assertThat(host.directory().resolve("data")).isNotEmptyDirectory();
         }
     }
 
-    private static void warningsHaveTheirPriorityInTheJournal(DebianHost board) {
-        board.shell("echo { >/etc/skep/daemon.json; systemctl reload skepd").expect();
+    private static void warningsHaveTheirPriorityInTheJournal(DebianHost host) {
+        host.shell("echo { >/etc/skep/daemon.json; systemctl reload skepd").expect();
         String warnings = "journalctl -u skepd -p warning -o cat";
         Await.until(
                 "the journal has the warning",
                 LabSwarm.SOON,
-                () -> board.shell(warnings).out().contains("level=warning msg=\"failed to reload configuration"),
-                () -> board.shell("journalctl -u skepd").out());
-        assertThat(board.shell(warnings).out()).doesNotContain("level=info", "<4>");
-        board.shell("echo {} >/etc/skep/daemon.json").expect();
+                () -> host.shell(warnings).out().contains("level=warning msg=\"failed to reload configuration"),
+                () -> host.shell("journalctl -u skepd").out());
+        assertThat(host.shell(warnings).out()).doesNotContain("level=info", "<4>");
+        host.shell("echo {} >/etc/skep/daemon.json").expect();
     }
 
     /** A real shutdown, which a unit that stops after skepd holds up until it is cancelled. */
-    private static void aShutdownStopsContainersAndTheNextStartBringsThemBack(DebianHost board) {
+    private static void aShutdownStopsContainersAndTheNextStartBringsThemBack(DebianHost host) {
         String script = "trap 'sleep 0.5; echo flushed; exit 0' USR1; echo up; httpd -f -h /etc & wait";
-        board.docker(
+        host.docker(
                         "run",
                         "-d",
                         "--name=db",
@@ -116,8 +120,8 @@ class InstallTest {
                         script)
                 .expect();
         Await.untilEquals(
-                "db runs", LabSwarm.SOON, "up", () -> board.docker("logs", "db").expect());
-        board.shell("""
+                "db runs", LabSwarm.SOON, "up", () -> host.docker("logs", "db").expect());
+        host.shell("""
                 systemd-run --unit=hold -p Before=skepd.service -p RemainAfterExit=yes -p ExecStop='/bin/sleep 600' true
                 printf '[Unit]\\nDefaultDependencies=no\\nRequires=shutdown.target' >/run/systemd/system/off.target
                 systemctl start --no-block off.target
@@ -126,27 +130,27 @@ class InstallTest {
                 "skepd has stopped",
                 LabSwarm.SOON,
                 "inactive\n",
-                () -> board.shell("systemctl is-active skepd").out());
-        assertThat(board.shell("pgrep -a httpd").out()).isEmpty();
-        board.shell("systemctl cancel; systemctl kill hold; systemctl start skepd ssh")
+                () -> host.shell("systemctl is-active skepd").out());
+        assertThat(host.shell("pgrep -a httpd").out()).isEmpty();
+        host.shell("systemctl cancel; systemctl kill hold; systemctl start skepd ssh")
                 .expect();
         Await.untilEquals(
                 "db runs again",
                 LabSwarm.SOON,
                 "up\nflushed\nup",
-                () -> board.docker("logs", "db").expect());
+                () -> host.docker("logs", "db").expect());
     }
 
-    private static void upgradeKeepsContainersAndSettings(DebianHost board) {
-        board.docker("run", "-d", "--name=web", "-p=8080:80", "bb:1", "httpd", "-f", "-h", "/etc")
+    private static void upgradeKeepsContainersAndSettings(DebianHost host) {
+        host.docker("run", "-d", "--name=web", "-p=8080:80", "bb:1", "httpd", "-f", "-h", "/etc")
                 .expect();
         String state = "--format={{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}";
-        String before = board.docker("inspect", state, "web").expect();
+        String before = host.docker("inspect", state, "web").expect();
 
         // A later build of the same sources differs by its number alone.
-        String build = board.shell("cat /usr/lib/skep/program/current").expect();
+        String build = host.shell("cat /usr/lib/skep/program/current").expect();
         String later = build + "1";
-        assertThat(board.shell("""
+        assertThat(host.shell("""
                 echo '{"labels": ["shelf=top"]}' >/etc/skep/daemon.json
                 dpkg-deb --raw-extract skep.deb /tmp/later
                 mv /tmp/later/usr/lib/skep/packed/{%1$s,%2$s}
@@ -155,26 +159,26 @@ class InstallTest {
                 dpkg --install /tmp/later.deb 2>&1
                 """.formatted(build, later)).expect()).doesNotContain("skep: ");
 
-        assertThat(board.shell("readlink /proc/$(systemctl show --value -p MainPID skepd)/exe")
+        assertThat(host.shell("readlink /proc/$(systemctl show --value -p MainPID skepd)/exe")
                         .expect())
                 .isEqualTo("/usr/lib/skep/program/" + later + "/java/bin/java");
-        assertThat(board.docker("inspect", state, "web").expect())
+        assertThat(host.docker("inspect", state, "web").expect())
                 .startsWith("running")
                 .isEqualTo(before);
-        assertThat(board.shell("curl -sS -m 10 http://127.0.0.1:8080/passwd").expect())
+        assertThat(host.shell("curl -sS -m 10 http://127.0.0.1:8080/passwd").expect())
                 .startsWith("root:");
-        assertThat(board.docker("info", "--format={{.Labels}}").expect()).contains("shelf=top");
-        board.docker("rm", "--force", "web").expect();
+        assertThat(host.docker("info", "--format={{.Labels}}").expect()).contains("shelf=top");
+        host.docker("rm", "--force", "web").expect();
     }
 
     @Test
     void installsManagerFromArchiveWithCertificates() throws Exception {
         // The following commands use the archive's bundled Java.
-        Path archive = directory.resolve(ARCHIVE);
+        Path archive = packages.resolve(ARCHIVE);
         shell("tar -xz <" + archive);
         assertThat(shell("env -i PATH=/usr/bin:/bin bash -c '. $PWD/skep/bin/lib/common; find_jdk; echo $JAVA_HOME'"))
                 .startsWith(directory + "/skep/program/");
-        int port = freePort();
+        int port = LabAddresses.allocatePort();
         Files.writeString(directory.resolve("hosts.txt"), "oak 127.0.0.1 oak.local\nelm 192.168.1.12\n");
         shell("skep/bin/skep certs init");
         shell("skep/bin/skep certs fleet --port " + port + " --install-dir " + directory + "/etc/certs hosts.txt");
@@ -210,7 +214,8 @@ class InstallTest {
                     () -> "nothing");
             shell("docker -H unix://" + directory + "/docker.sock version");
             assertThat(shell("source skep-certs/machines/oak/client/env.sh"
-                            + " && docker swarm init --advertise-addr 127.0.0.1 --listen-addr 127.0.0.1:" + freePort()
+                            + " && docker swarm init --advertise-addr 127.0.0.1 --listen-addr 127.0.0.1:"
+                            + LabAddresses.allocatePort()
                             + " >&2 && docker node ls --format '{{.Status}} {{.ManagerStatus}}'"))
                     .as(Files.readString(log))
                     .isEqualTo("Ready Leader");
@@ -228,11 +233,5 @@ class InstallTest {
     private static String shell(String line) {
         return Shell.run(Duration.ofMinutes(5), Map.of(), List.of("bash", "-c", "cd " + directory + " && " + line))
                 .expect();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 }

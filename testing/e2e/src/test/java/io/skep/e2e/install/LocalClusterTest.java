@@ -2,6 +2,7 @@ package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.LabAddresses;
 import io.skep.e2e.lab.Shell;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
  */
 class LocalClusterTest {
     private static final String STATE = "/var/tmp/skep-e2e-local";
-    private static final String NET = "10.93.42";
+    private static final String NET = LabAddresses.allocateSubnet();
 
     private static Shell.Result skep(String subcommand) {
         return Shell.run(

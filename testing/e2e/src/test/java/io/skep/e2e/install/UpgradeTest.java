@@ -19,11 +19,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A rolling upgrade of three managers from the last release, under traffic and with all features in use. */
 @ExtendWith(FailureDiagnostics.class)
+@Order(2)
 class UpgradeTest {
     private static final String RELEASE = "dc20863";
     private static final String SERVER =

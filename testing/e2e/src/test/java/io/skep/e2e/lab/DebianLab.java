@@ -59,7 +59,7 @@ public final class DebianLab implements AutoCloseable {
     /**
      * Returns a directory with uncompressed packages of the current build, for this machine's architecture:
      * {@code skep-amd64.deb} and {@code skep-x64.tar.gz}, or their ARM64 counterparts, the client archive and
-     * {@code SHA256SUMS}. They are built once per build.
+     * {@code SHA256SUMS}. They are built once per build; {@code output} has the output of {@code bin/package}.
      */
     public static Path packages() {
         EngineKind.skepd();
@@ -72,7 +72,7 @@ public final class DebianLab implements AutoCloseable {
                           [ -n "$(find ../bin ../packaging -newer "$directory/complete" -print -quit)" ]; then
                           rm -rf test-packages
                           mkdir -p "$directory"
-                          ../bin/package --fast --with-java --deb --client "$directory/skep.tar.gz" >&2
+                          ../bin/package --fast --with-java --deb --client "$directory/skep.tar.gz" >"$directory/output"
                           touch "$directory/complete"
                         fi
                         echo "$directory"

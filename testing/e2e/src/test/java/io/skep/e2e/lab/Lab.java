@@ -36,7 +36,7 @@ public final class Lab implements AutoCloseable {
 
     /** Creates a lab that uses this docker CLI instead of the one on the PATH. */
     public Lab(String prefix, String cli) {
-        this(prefix, LabSubnets.allocate(), cli);
+        this(prefix, LabAddresses.allocateSubnet(), cli);
     }
 
     private Lab(String prefix, String net, String cli) {

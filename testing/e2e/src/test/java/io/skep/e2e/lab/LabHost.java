@@ -181,9 +181,7 @@ public final class LabHost {
 
     /** Runs the command skep against the engine of this host. */
     public Shell.Result skep(String... arguments) {
-        List<String> command = new ArrayList<>(List.of(System.getProperty("skep.home") + "/bin/skep"));
-        command.addAll(List.of(arguments));
-        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", socket()), command);
+        return SkepCli.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", socket()), List.of(arguments));
     }
 
     /** Runs the docker CLI against the engine of this host. */

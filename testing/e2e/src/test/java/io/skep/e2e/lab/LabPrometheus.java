@@ -32,7 +32,7 @@ public final class LabPrometheus implements AutoCloseable {
                         .replaceFirst("targets: .*", "targets: [" + addresses + "]"));
         String rules = Files.readString(SHIPPED.resolve("alerts.yml"));
         Files.writeString(directory.resolve("alerts.yml"), rules.replaceAll("for: .*", "for: 0s"));
-        address = lab.gateway() + ":9090";
+        address = lab.gateway() + ":" + LabAddresses.allocatePort();
         process = new ProcessBuilder(
                         "prometheus",
                         "--config.file=" + directory.resolve("prometheus.yml"),

@@ -7,13 +7,12 @@ import java.util.concurrent.TimeUnit;
 
 /** A plain-HTTP image registry on this machine, reachable from the hosts of a lab. */
 public final class LabRegistry implements AutoCloseable {
-    private static final int PORT = 5080;
 
     private final String address;
     private final Process process;
 
     public LabRegistry(Lab lab) throws IOException {
-        this(lab, "registry", PORT, "");
+        this(lab, "registry", "");
     }
 
     /** Returns a registry for the user bee with the password honey. */
@@ -21,11 +20,11 @@ public final class LabRegistry implements AutoCloseable {
         Path passwords = Files.writeString(
                 Files.createDirectories(lab.state()).resolve("passwords"),
                 "bee:$2b$04$mglV7GJCBct.ds.4URQLhO3YZQHQWhS.evhtKoXq4dtXMY/KgC8T.\n");
-        return new LabRegistry(lab, "private", PORT + 1, "auth: {htpasswd: {realm: hive, path: " + passwords + "}}\n");
+        return new LabRegistry(lab, "private", "auth: {htpasswd: {realm: hive, path: " + passwords + "}}\n");
     }
 
-    private LabRegistry(Lab lab, String name, int port, String more) throws IOException {
-        address = lab.gateway() + ":" + port;
+    private LabRegistry(Lab lab, String name, String more) throws IOException {
+        address = lab.gateway() + ":" + LabAddresses.allocatePort();
         Files.createDirectories(lab.state());
         Path file = lab.state().resolve(name + ".yml");
         Files.writeString(

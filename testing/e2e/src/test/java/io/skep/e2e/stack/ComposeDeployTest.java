@@ -9,6 +9,7 @@ import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -499,12 +500,10 @@ class ComposeDeployTest {
     }
 
     private Shell.Result skepAt(String host, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(System.getProperty("skep.home") + "/bin/skep"));
-        command.addAll(List.of(arguments));
-        return Shell.run(
+        return SkepCli.run(
                 LabSwarm.SOON.multipliedBy(3),
                 Map.of("DOCKER_HOST", host, "DOCKER_CONFIG", lab.state() + "/docker-config"),
-                command);
+                List.of(arguments));
     }
 
     private String inspect(String format, String... services) {

@@ -8,6 +8,7 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -265,9 +266,8 @@ class ProjectFilesTest {
     }
 
     private Shell.Result deploy(String... options) {
-        List<String> command = new ArrayList<>(List.of(
-                System.getProperty("skep.home") + "/bin/skep", "stack", "deploy", "-c", project + "/compose.yaml"));
+        List<String> command = new ArrayList<>(List.of("stack", "deploy", "-c", project + "/compose.yaml"));
         command.addAll(List.of(options));
-        return Shell.run(LabSwarm.SOON.multipliedBy(3), Map.of("DOCKER_HOST", manager.socket()), command);
+        return SkepCli.run(LabSwarm.SOON.multipliedBy(3), Map.of("DOCKER_HOST", manager.socket()), command);
     }
 }

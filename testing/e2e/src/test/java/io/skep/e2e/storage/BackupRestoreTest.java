@@ -37,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(2)
 class BackupRestoreTest {
     private static final String HOME = System.getProperty("skep.home");
     private static final String PASSWORD = "correct horse battery";

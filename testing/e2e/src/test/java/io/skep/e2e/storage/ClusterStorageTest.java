@@ -9,9 +9,11 @@ import io.skep.e2e.lab.LabSwarm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Applies a cluster file with a {@code storage} section to hosts with the real GlusterFS. */
+@Order(2)
 class ClusterStorageTest {
     /** The hosts' root file system lacks the extended attributes that a brick needs. */
     private static final String FILE = """

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Runs {@link Torture} for one minute with a fixed seed. {@code bin/torture} runs longer, with a fresh one. */
-@Isolated("it asks for answers in time, whatever it breaks")
+@Isolated("its recovery deadlines need CPU time")
 class TortureTest {
     @Test
     void historyIsLinearizableUnderFaults() {

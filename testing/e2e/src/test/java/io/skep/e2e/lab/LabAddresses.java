@@ -2,23 +2,31 @@ package io.skep.e2e.lab;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Allocates /24 subnets of 10.200.0.0/14 that no other lab uses, in this JVM or another. */
-final class LabSubnets {
+/** Allocates /24 subnets of 10.200.0.0/14 and TCP ports that no other lab uses, in this JVM or another. */
+public final class LabAddresses {
     private static final int COUNT = 1024;
 
-    /** A lock on byte N reserves subnet N until this JVM exits. */
+    /** Below the ephemeral range and {@link HttpLoad}'s client ports, so no outgoing connection takes one. */
+    private static final int FIRST_PORT = 4000;
+
+    private static final int PORTS = 1000;
+
+    /** A lock on byte N reserves subnet or port N until this JVM exits. */
     private static final FileChannel RESERVATIONS = open(Path.of("/run/skep-lab-subnets"));
 
     private static int next;
+    private static int nextPort = FIRST_PORT;
 
-    private LabSubnets() {}
+    private LabAddresses() {}
 
     /** Returns the first three octets of a free subnet. */
-    static synchronized String allocate() {
+    public static synchronized String allocateSubnet() {
         while (next < COUNT) {
             int index = next++;
             String net = "10." + (200 + index / 256) + "." + index % 256;
@@ -27,6 +35,26 @@ final class LabSubnets {
             }
         }
         throw new AssertionError("all lab subnets in 10.200.0.0/14 are in use; see ip route");
+    }
+
+    /** Returns a TCP port that is free on all addresses of this machine. */
+    public static synchronized int allocatePort() {
+        while (nextPort < FIRST_PORT + PORTS) {
+            int port = nextPort++;
+            if (reserve(port) && isFree(port)) {
+                return port;
+            }
+        }
+        throw new AssertionError("all lab ports from " + FIRST_PORT + " are in use; see ss -tln");
+    }
+
+    private static boolean isFree(int port) {
+        try (Socket socket = new Socket()) {
+            socket.bind(new InetSocketAddress(port));
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** A killed test run leaves its lab and its route behind. */

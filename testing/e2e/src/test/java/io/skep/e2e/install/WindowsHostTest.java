@@ -72,8 +72,8 @@ class WindowsHostTest {
             HostFacts after = driver.observe();
             assertThat(after.machine().firewallRules()).containsExactly(rule);
             assertThat(after.machine().listeners()).containsEntry("2376/tcp", "dockerd");
-            assertThat(after.daemon().clientCa()).isEqualTo(secured.ca());
-            assertThat(after.daemon().certificateDigest())
+            assertThat(after.daemon().tls().clientCa()).isEqualTo(secured.ca());
+            assertThat(after.daemon().tls().digest())
                     .isEqualTo(HexFormat.of()
                             .formatHex(Digests.sha256()
                                     .digest((secured.ca() + secured.certificate() + secured.key())
@@ -114,9 +114,9 @@ class WindowsHostTest {
                 .extracting(address -> address.link() + " " + address.address())
                 .containsExactly("Ethernet 2 " + host.address());
         assertThat(machine.routes()).hasSize(1);
-        assertThat(facts.daemon().build()).matches("\\d+\\.\\d+\\S*");
+        assertThat(facts.daemon().installation().build()).matches("\\d+\\.\\d+\\S*");
         assertThat(facts.daemon().setting("labels")).isEqualTo(List.of("room=Küche"));
-        assertThat(facts.daemon().localListeners()).containsExactly("npipe://");
+        assertThat(facts.daemon().service().localListeners()).containsExactly("npipe://");
         assertThat(facts.swarm()).isNotNull();
         assertThat(facts.isMember()).isFalse();
     }
@@ -125,7 +125,7 @@ class WindowsHostTest {
         lab.shell("echo win1 " + host.address() + " >hosts; skep certs init; skep certs fleet hosts")
                 .expect();
         Path issued = lab.laptop().resolve("skep-certs/machines/win1");
-        String directory = facts.daemon().certificateDirectory();
+        String directory = facts.daemon().tls().directory();
         return new DaemonFiles(
                 Map.of(
                         "labels",

@@ -18,7 +18,7 @@ public final class ByteSizes {
 
     private ByteSizes() {}
 
-    /** Formats a size such as {@code 1.5 GiB}. It rounds down, so that what is said to be free is free. */
+    /** Formats a size such as {@code 1.5 GiB}. It rounds down, so that free space is never overstated. */
     public static String format(long bytes) {
         int unit = 0;
         BigDecimal value = BigDecimal.valueOf(Math.max(0, bytes));
@@ -30,9 +30,9 @@ public final class ByteSizes {
     }
 
     /**
-     * Returns how many bytes a text means.
+     * Parses a size into bytes.
      *
-     * @throws IllegalArgumentException when it is no size
+     * @throws IllegalArgumentException if the size is invalid
      */
     public static long parse(String text) {
         Matcher matcher = SIZE.matcher(text.toLowerCase(Locale.ROOT));

@@ -23,9 +23,9 @@ public final class JsonTree {
     private JsonTree() {}
 
     /**
-     * Reads a text that is one value.
+     * Parses a JSON document.
      *
-     * @throws IOException when it is not; the message says what is wrong and where
+     * @throws IOException if it is invalid; the message has the cause and the position
      */
     public static @Nullable Object read(byte[] text) throws IOException {
         try {

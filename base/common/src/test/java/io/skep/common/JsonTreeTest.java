@@ -98,7 +98,7 @@ class JsonTreeTest {
         }
     }
 
-    /** The sample with a piece cut out and another put in its place. */
+    /** Replaces a random part of the sample. */
     @Provide
     Arbitrary<String> damaged() {
         Arbitrary<Integer> places = Arbitraries.integers().between(0, SAMPLE.length());

@@ -10,7 +10,7 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Duration;
 
-/** Formats names, quantities and shell arguments for messages. */
+/** Formats the names of cluster objects, and CPU counts, for messages. */
 public final class DisplayFormat {
     private static final long NANOS_PER_CPU = 1_000_000_000L;
 
@@ -49,7 +49,7 @@ public final class DisplayFormat {
         return plain(BigDecimal.valueOf(Math.max(0, nanoCpus)).divide(BigDecimal.valueOf(NANOS_PER_CPU)), 2);
     }
 
-    /** Rounds down, so that what is said to be free is free. */
+    /** Rounds down, so that free capacity is never overstated. */
     private static String plain(BigDecimal value, int digits) {
         BigDecimal rounded = value.setScale(digits, RoundingMode.DOWN).stripTrailingZeros();
         return rounded.signum() == 0 ? "0" : rounded.toPlainString();

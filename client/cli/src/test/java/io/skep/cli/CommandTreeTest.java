@@ -32,7 +32,6 @@ class CommandTreeTest {
             "certs renew",
             "cluster init",
             "cluster apply",
-            "cluster adopt",
             "cluster reset",
             "completion",
             "dashboard",

@@ -4,6 +4,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.SecretInput;
 import io.skep.provision.adopt.Adoption;
 import io.skep.provision.adopt.AdoptionHosts;
@@ -42,6 +43,9 @@ final class ClusterAdoptCommand implements Callable<Integer> {
     private static final String UNLOCK_VARIABLE = "SKEP_UNLOCK_KEY";
 
     private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -87,21 +91,27 @@ final class ClusterAdoptCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        format.requireDryRunForJson(dryRun);
         List<SshTarget> targets = targets();
         String unlockKey = unlockKey();
-        ClusterProgress progress = new ClusterProgress(terminal);
+        ClusterProgress progress = new ClusterProgress(format.isJson() ? terminal.withOutputOnError() : terminal);
+        AdoptionReport report = new AdoptionReport(progress);
         AdoptionHosts.Confirmation confirmation = () -> {
             progress.finish();
             confirm();
         };
         try (SshClient ssh = options.ssh();
-                AdoptionHosts hosts =
-                        new AdoptionHosts(targets, options.connector(ssh, terminal), unlockKey, progress)) {
+                AdoptionHosts hosts = new AdoptionHosts(targets, options.connector(ssh, terminal), unlockKey, report)) {
             if (undo) {
                 new AdoptionUndo(hosts, timeout).run(dryRun, confirmation);
             } else {
                 new Adoption(hosts, ClusterPlanOptions.findPackages(packages, options.file()), timeout)
                         .run(dryRun, confirmation);
+            }
+        } finally {
+            // Blockers end the check with an exception.
+            if (format.isJson()) {
+                terminal.escaping().printJson(report.json());
             }
         }
         return CommandLine.ExitCode.OK;

@@ -31,9 +31,11 @@ final class AdoptionTest {
                     """).expect();
 
             try (HttpLoad traffic = swarm.startTraffic()) {
-                assertThat(swarm.adopt(1, "--dry-run"))
+                assertThat(swarm.adopt(1, "--dry-run --format json"))
                         .contains(
-                                "blocker: the swarm is autolocked", "warning: container tool is not part of a service");
+                                "{\"Severity\":\"blocker\",\"Message\":\"the swarm is autolocked",
+                                "blocker: the swarm is autolocked",
+                                "warning: container tool is not part of a service");
                 manager.shell("test ! -e /usr/lib/skep; test -z \"$(ls /var/lib/skep)\"")
                         .expect();
 

@@ -101,7 +101,7 @@ final class ClusterApplyTest {
                         name(5) + " Ready");
         assertThat(laptop.docker("service ls -q") + laptop.docker("network ls -q --filter label=io.skep.cluster.probe"))
                 .isEmpty();
-        assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
+        assertThat(laptop.run(0, "skep --context home volume policy")).isEqualTo("pinned");
         assertThat(laptop.run(0, lab.network().cli() + " --context home-" + name(5) + " info --format '{{.Name}}'"))
                 .isEqualTo(name(5));
         assertThat(host(5).shell("cat /etc/docker/daemon.json").expect())
@@ -122,6 +122,8 @@ final class ClusterApplyTest {
 
         assertThat(daemonStarts()).isEqualTo(before);
         assertThat(laptop.run(0, "skep cluster status")).containsPattern(name(5) + " +worker +docker \\S+ +ready");
+        assertThat(laptop.run(0, "skep cluster status --format json"))
+                .contains("{\"Host\":\"%1$s\",\"Node\":\"%1$s\",\"Role\":\"worker\"".formatted(name(5)));
     }
 
     @Test
@@ -133,8 +135,8 @@ final class ClusterApplyTest {
                 "address: " + name(2) + ", role: manager, daemon: {labels: [\"a='; touch /hacked #\"]}",
                 "address: pi@" + host(4).address() + ", role: manager",
                 "address: " + name(5) + ", engine: docker");
-        assertThat(laptop.run(0, "skep cluster plan"))
-                .contains("node " + name(3), "is not in the file")
+        assertThat(laptop.run(0, "skep cluster plan --format json"))
+                .contains("{\"Changes\":[", "node " + name(3), "is not in the file")
                 .doesNotContain("drain");
 
         laptop.apply(0, "--prune");

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /**
  * A configuration key and its flags. This table is the single source for the file parser, the command line, {@code skep
- * config explain} and the documentation test.
+ * daemon config} and the documentation test.
  */
 enum ConfigKey {
     HOSTS(

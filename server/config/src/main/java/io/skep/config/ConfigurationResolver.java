@@ -80,7 +80,7 @@ final class ConfigurationResolver {
     private final HostEnvironment surroundings;
     private final Map<ConfigKey, List<Row>> rows = new EnumMap<>(ConfigKey.class);
 
-    /** An effective value and its sources: one line of {@code skep config explain}. */
+    /** An effective value and its sources: one line of {@code skep daemon config}. */
     record Row(String value, List<SettingSource> sources) {}
 
     /** The configuration and the effective values of each key. */

@@ -2,7 +2,6 @@ package io.skep.cli.engine;
 
 import io.skep.http.ApiClient;
 import io.skep.http.EngineConnection;
-import io.skep.http.JsonText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,11 +47,6 @@ public final class DaemonClient {
     public ApiClient api() {
         return new ApiClient(
                 this::connect, new ApiClient.Limits(RESPONSE_BYTES_MAX, null, Duration.ZERO), new DaemonResponses());
-    }
-
-    /** Returns a value as JSON on one line. */
-    public static String json(Object value) {
-        return JsonText.compactWithoutNulls(value);
     }
 
     /** Opens a raw connection to the API. */

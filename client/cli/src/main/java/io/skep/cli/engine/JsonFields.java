@@ -32,12 +32,6 @@ public final class JsonFields {
         return ControlCharacters.escape(String.valueOf(value).replaceAll("\\s+", " "));
     }
 
-    public static List<Map<?, ?>> objects(Map<?, ?> object, String key) {
-        return object.get(key) instanceof List<?> list
-                ? list.stream().<Map<?, ?>>map(element -> (Map<?, ?>) element).toList()
-                : List.of();
-    }
-
     /** Builds a JSON object whose fields keep their order. */
     @SafeVarargs
     public static Map<String, Object> object(Map.Entry<String, ?>... fields) {

@@ -8,6 +8,7 @@ import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackListing;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -44,7 +45,7 @@ final class StackListCommand implements Callable<Integer> {
         }
         if (format.isJson()) {
             terminal.out()
-                    .println(StackApi.json(
+                    .println(JsonText.compact(
                             stacks.stream().map(StackListCommand::json).toList()));
             return 0;
         }

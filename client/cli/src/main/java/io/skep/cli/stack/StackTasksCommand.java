@@ -7,6 +7,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackListing;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -49,7 +50,7 @@ final class StackTasksCommand implements Callable<Integer> {
         }
         if (format.isJson()) {
             terminal.out()
-                    .println(StackApi.json(
+                    .println(JsonText.compact(
                             tasks.stream().map(StackTasksCommand::json).toList()));
             return 0;
         }

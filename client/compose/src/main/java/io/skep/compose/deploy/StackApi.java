@@ -6,12 +6,10 @@ import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.http.EngineConnection;
-import io.skep.http.JsonText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** The API client of {@code skep stack}. It reuses its connection, because each new one starts a process. */
 public final class StackApi extends ApiClient {
@@ -58,12 +56,6 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    public JsonView send(String method, String path, @Nullable Map<String, ?> json, String registryAuth)
-            throws IOException {
-        ApiRequest request = ApiRequest.of(method, path).withRegistryAuth(registryAuth);
-        return send(json == null ? request : request.withJson(json));
-    }
-
     private static ApiStatusException rejection(int status, byte[] response) {
         String message;
         try {
@@ -78,9 +70,5 @@ public final class StackApi extends ApiClient {
         }
         return new ApiStatusException(
                 status, message.isEmpty() ? "the daemon responded with status " + status : message);
-    }
-
-    public static String json(Object value) {
-        return JsonText.compact(value);
     }
 }

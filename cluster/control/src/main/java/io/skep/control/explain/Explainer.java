@@ -357,7 +357,8 @@ public final class Explainer {
                                         "could run on this node, but running tasks are"
                                                 + " not rebalanced when a node becomes available",
                                         new Hint(
-                                                "see which tasks a rebalance would move", "skep rebalance --dry-run")));
+                                                "see which tasks a rebalance would move",
+                                                "skep node rebalance --dry-run")));
                     }
                 });
             }

@@ -33,7 +33,7 @@ final class HandoverExplainer {
         if (!TaskStates.outlastsDrain(task)) {
             return Diagnosis.of(
                     "a rebalance is moving it from node " + node,
-                    new Hint("cancel the rebalance", "skep rebalance --cancel"));
+                    new Hint("cancel the rebalance", "skep node rebalance --cancel"));
         }
         Duration left =
                 Duration.between(now, ProtoTimes.instant(task.getHandover().getDeadline()));

@@ -1,8 +1,8 @@
 package io.skep.e2e.cluster;
 
-import static io.skep.cli.engine.JsonFields.objects;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.FailureDiagnostics;
@@ -225,13 +225,14 @@ class MonitoringTest {
 
         Map<?, ?> dashboard =
                 LabPrometheus.parse(Files.readString(LabPrometheus.SHIPPED.resolve("grafana-dashboard.json")));
-        List<String> queries = objects(dashboard, "panels").stream()
-                .flatMap(panel -> objects(panel, "targets").stream())
-                .map(target -> String.valueOf(target.get("expr"))
-                        .replace("$job", "skep")
-                        .replace("$instance", ".*")
-                        .replace("$__rate_interval", "5m"))
-                .toList();
+        List<String> queries = new JsonView(dashboard)
+                .list("panels").stream()
+                        .flatMap(panel -> panel.list("targets").stream())
+                        .map(target -> target.text("expr")
+                                .replace("$job", "skep")
+                                .replace("$instance", ".*")
+                                .replace("$__rate_interval", "5m"))
+                        .toList();
         assertThat(queries).hasSizeGreaterThan(20);
         // Latencies need requests after the first scrape that Prometheus stored.
         manager.docker("node", "update", "--label-add", "rack=1", worker.name()).expect();
@@ -304,8 +305,10 @@ class MonitoringTest {
             awaitAlerts(List.of("SkepNoQuorum"));
             Shell.Result status = manager.skep("status", "--format", "json");
             assertThat(status.status()).isEqualTo(1);
-            assertThat(objects(LabPrometheus.parse(status.out()), "Findings")
+            assertThat(new JsonView(LabPrometheus.parse(status.out()))
+                            .list("Findings")
                             .getFirst()
+                            .fields()
                             .toString())
                     .contains("Kind=quorum", worker.name() + " is unreachable", "--force-new-cluster");
             assertThat(manager.skep("top").expect()).containsPattern(worker.name() + " .* without a quorum");

@@ -2,9 +2,9 @@ package io.skep.e2e.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonTree;
 import io.skep.e2e.lab.Await;
+import io.skep.http.JsonText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -93,7 +93,7 @@ final class Browser implements AutoCloseable {
     private @Nullable Object send(String method, String uri, Map<String, ?> body) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(uri))
                 .timeout(TIMEOUT)
-                .method(method, HttpRequest.BodyPublishers.ofString(DaemonClient.json(body)))
+                .method(method, HttpRequest.BodyPublishers.ofString(JsonText.compactWithoutNulls(body)))
                 .build();
         try {
             HttpResponse<byte[]> response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());

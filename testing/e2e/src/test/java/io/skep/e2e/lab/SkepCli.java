@@ -1,7 +1,7 @@
 package io.skep.e2e.lab;
 
-import io.skep.cli.CommandContext;
 import io.skep.cli.Main;
+import io.skep.cli.command.CommandContext;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -26,13 +26,20 @@ public final class SkepCli {
 
     private SkepCli() {}
 
-    /** Runs a command with these variables added to the environment. */
-    public static Shell.Result run(Duration timeout, Map<String, String> variables, List<String> arguments) {
+    /** Runs a command as a process, so that the docker CLI of a build inherits the variables. */
+    public static Shell.Result runProcess(Duration timeout, Map<String, String> variables, List<String> arguments) {
         List<String> command = new ArrayList<>(arguments);
         command.addFirst(System.getProperty("skep.home") + "/bin/skep");
+        return Shell.run(timeout, variables, command);
+    }
+
+    /** Runs a command against the daemon that {@code DOCKER_HOST} in the variables names. */
+    public static Shell.Result run(Duration timeout, Map<String, String> variables, List<String> arguments) {
         if (arguments.stream().anyMatch(NEEDS_PROCESS::contains)) {
-            return Shell.run(timeout, variables, command);
+            return runProcess(timeout, variables, arguments);
         }
+        List<String> command = new ArrayList<>(arguments);
+        command.addFirst("--host=" + variables.get("DOCKER_HOST"));
         Map<String, String> environment = new HashMap<>(System.getenv());
         environment.putAll(variables);
         StringWriter out = new StringWriter();
@@ -41,7 +48,7 @@ public final class SkepCli {
                 new PrintWriter(out), new PrintWriter(err), environment, InstantSource.system(), question -> {
                     throw new AssertionError("unexpected prompt: " + question);
                 });
-        FutureTask<Integer> status = new FutureTask<>(() -> Main.run(context, arguments.toArray(String[]::new)));
+        FutureTask<Integer> status = new FutureTask<>(() -> Main.run(context, command.toArray(String[]::new)));
         Thread.ofPlatform().daemon().start(status);
         try {
             return new Shell.Result(

@@ -150,7 +150,7 @@ class ComposeCorpusTest {
             // Compose needs external networks to exist, too.
             for (StackModel.Network network : stack.networks()) {
                 if (network.external()) {
-                    api.send("POST", "/networks/create", Map.of("Name", network.name(), "Driver", "overlay"), "");
+                    api.post("/networks/create", Map.of("Name", network.name(), "Driver", "overlay"));
                 }
             }
             new StackDeployer(api, _ -> {}).apply(plan(api, stack));
@@ -160,7 +160,7 @@ class ComposeCorpusTest {
             for (String kind : List.of("/services", "/secrets", "/configs", "/networks")) {
                 for (JsonView object : api.get(kind).list()) {
                     if (!object.flag("Ingress") && !object.text("Scope").equals("local")) {
-                        api.send("DELETE", kind + "/" + object.text("ID") + object.text("Id"), null, "");
+                        api.delete(kind + "/" + object.text("ID") + object.text("Id"));
                     }
                 }
             }

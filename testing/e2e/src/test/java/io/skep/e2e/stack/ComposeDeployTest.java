@@ -187,7 +187,7 @@ class ComposeDeployTest {
         write("shop/page.txt", "first page");
         write("shop/token.txt", "first token");
 
-        assertThat(stack("deploy", file, "--relative-binds=volume").expect())
+        assertThat(buildAndDeploy(file, "--relative-binds=volume").expect())
                 .contains("shop_migrate: 1/1 completed", "shop_web: 1/1 running", "Stack shop is deployed.");
         assertThat(manager.docker("stack", "services", "shop", "--format", "{{.Name}} {{.Mode}}")
                         .lines())
@@ -199,7 +199,7 @@ class ComposeDeployTest {
         String store = tasks("shop_store");
 
         String versions = inspect("{{.Version.Index}}", "shop_web", "shop_store", "shop_migrate");
-        assertThat(stack("deploy", file, "--relative-binds=volume").expect()).contains("Stack shop is up to date.");
+        assertThat(buildAndDeploy(file, "--relative-binds=volume").expect()).contains("Stack shop is up to date.");
         assertThat(inspect("{{.Version.Index}}", "shop_web", "shop_store", "shop_migrate"))
                 .isEqualTo(versions);
 
@@ -209,7 +209,7 @@ class ComposeDeployTest {
                 .contains("update secret shop_token", "update service shop_web", "restarts shop_web.1")
                 .doesNotContain("second", "shop_store", "shop_migrate");
         assertThat(inWeb("cat /www/token")).isEqualTo("first token");
-        stack("deploy", file, "--relative-binds=volume").expect();
+        buildAndDeploy(file, "--relative-binds=volume").expect();
         assertThat(inWeb("cat /www/token /www/page")).isEqualTo("second tokensecond page");
         assertThat(tasks("shop_store")).isEqualTo(store);
         // The job ran once, on the volume that the store serves under its container name.
@@ -500,10 +500,17 @@ class ComposeDeployTest {
     }
 
     private Shell.Result skepAt(String host, String... arguments) {
-        return SkepCli.run(
-                LabSwarm.SOON.multipliedBy(3),
-                Map.of("DOCKER_HOST", host, "DOCKER_CONFIG", lab.state() + "/docker-config"),
-                List.of(arguments));
+        return SkepCli.run(LabSwarm.SOON.multipliedBy(3), variables(host), List.of(arguments));
+    }
+
+    private Shell.Result buildAndDeploy(Path file, String... options) {
+        List<String> arguments = new ArrayList<>(List.of("stack", "deploy", "-c", file.toString()));
+        arguments.addAll(List.of(options));
+        return SkepCli.runProcess(LabSwarm.SOON.multipliedBy(3), variables(manager.socket()), arguments);
+    }
+
+    private Map<String, String> variables(String host) {
+        return Map.of("DOCKER_HOST", host, "DOCKER_CONFIG", lab.state() + "/docker-config");
     }
 
     private String inspect(String format, String... services) {

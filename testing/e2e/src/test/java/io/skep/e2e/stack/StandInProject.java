@@ -1,7 +1,7 @@
 package io.skep.e2e.stack;
 
 import io.skep.common.JsonView;
-import io.skep.compose.deploy.StackApi;
+import io.skep.http.JsonText;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,12 +82,12 @@ record StandInProject(JsonView model) {
                       volumes: %s
                     """.formatted(
                             key,
-                            StackApi.json(List.of("/bin/sh", "-c", script)),
+                            JsonText.compact(List.of("/bin/sh", "-c", script)),
                             service.text("user").matches("[0-9:]+") ? service.text("user") : "0",
                             isAwaited(key, "service_healthy")
                                     ? "{test: [CMD, 'true'], interval: 1h, start_period: 1h, start_interval: 1s}"
                                     : "{disable: true}",
-                            StackApi.json(confinedBinds(service, directory, exists)))
+                            JsonText.compact(confinedBinds(service, directory, exists)))
                     .indent(2));
         }
         model.fields("volumes").keySet().stream()

@@ -48,4 +48,9 @@ public record NodeCondition(Type type, String subject, String message, String fi
                 ? message
                 : message + "; fix: " + fix.strip().replaceFirst(":?\n", ": ").replace("\n", "; ");
     }
+
+    /** Returns whether a type of condition keeps new tasks off its node. */
+    public static boolean isBlocking(String typeId) {
+        return typeId.equals(Type.RUNTIME_UNAVAILABLE.id()) || typeId.equals(Type.DISK_UNWRITABLE.id());
+    }
 }

@@ -1,9 +1,6 @@
 package io.skep.store;
 
 import com.google.protobuf.Message;
-import io.skep.raft.RaftLogReplay;
-import io.skep.raft.RaftSeed;
-import io.skep.raft.RaftSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,18 +16,6 @@ public final class StateExport {
 
     public static ClusterState read(InputStream in) throws IOException {
         return SnapshotCodec.read(in);
-    }
-
-    /** Creates the Raft directory of a single-manager cluster that starts from this state. */
-    public static void seed(RaftSettings settings, ClusterState state) throws IOException {
-        RaftSeed.write(settings, out -> SnapshotCodec.write(state, out));
-    }
-
-    /** Returns the state at the end of a running manager's log, whether or not that is committed. */
-    public static ClusterState replay(RaftSettings settings) throws IOException {
-        Store store = new Store();
-        RaftLogReplay.replay(settings, new RaftConsensus.Adapter(store));
-        return store.state();
     }
 
     /** Returns the state with an object of another store, which keeps its version and times; null removes it. */

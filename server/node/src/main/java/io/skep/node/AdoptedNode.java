@@ -7,7 +7,7 @@ import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.node.SwarmDirectory.Setup;
 import io.skep.raft.RaftSettings;
 import io.skep.store.ClusterState;
-import io.skep.store.StateExport;
+import io.skep.store.RaftDirectoryState;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ public final class AdoptedNode {
                 .build()));
         RaftKeys keys =
                 new RaftKeys(new LiveCredentials(directory.credentials(), keyed, unlockKey, InstantSource.system()));
-        StateExport.seed(new RaftSettings(nodeId, setup.advertiseAddress(), directory.raft(), keys), state);
+        RaftDirectoryState.seed(new RaftSettings(nodeId, setup.advertiseAddress(), directory.raft(), keys), state);
         directory.credentials().save(keyed, unlockKey);
     }
 }

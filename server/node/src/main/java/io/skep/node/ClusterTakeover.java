@@ -1,7 +1,7 @@
 package io.skep.node;
 
 import com.google.protobuf.ByteString;
-import io.skep.backup.state.RestoredCluster;
+import io.skep.backup.state.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.Identifiers;
 import io.skep.certs.swarm.CertificateRequest;
@@ -33,7 +33,7 @@ record ClusterTakeover(
         NodeCredentials credentials, @Nullable UnlockKey unlockKey, ClusterState state) {
     static ClusterTakeover create(ClusterState state, Instant now, SecureRandom random) throws CredentialException {
         Cluster cluster = Objects.requireNonNull(state.cluster());
-        RootCertificateAuthority authority = RestoredCluster.authority(cluster);
+        RootCertificateAuthority authority = StateBackup.authority(cluster);
         NodeIdentity identity = new NodeIdentity(Identifiers.next(random), NodeRole.MANAGER, cluster.getId());
         CertificateRequest request = CertificateRequest.generate();
         ByteString chain = authority.sign(

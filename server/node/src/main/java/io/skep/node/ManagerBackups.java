@@ -10,7 +10,7 @@ import io.skep.control.model.CommandException;
 import io.skep.manager.Manager;
 import io.skep.raft.RaftSettings;
 import io.skep.store.ClusterState;
-import io.skep.store.StateExport;
+import io.skep.store.RaftDirectoryState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,8 +49,8 @@ final class ManagerBackups {
                 LOG.info("backup: reading this manager's own log: {}", e.text());
             }
         }
-        ClusterState state =
-                StateExport.replay(new RaftSettings(manager.nodeId(), "", raftDirectory, new RaftKeys(credentials)));
+        ClusterState state = RaftDirectoryState.replay(
+                new RaftSettings(manager.nodeId(), "", raftDirectory, new RaftKeys(credentials)));
         if (state.cluster() == null) {
             throw new IOException("this manager has not received the cluster state yet; use another one");
         }

@@ -15,7 +15,7 @@ import io.skep.raft.RaftStorageException;
 import io.skep.raft.RaftStorageException.Reason;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
-import io.skep.store.StateExport;
+import io.skep.store.RaftDirectoryState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Peer;
 import java.io.IOException;
@@ -147,7 +147,7 @@ final class RoleReconciler {
     /** Starts the manager as the only one of a cluster with the given state. */
     void startManagerWith(ClusterState state) throws IOException, CredentialException {
         credentials.change(current -> RaftKeys.withNewKey(current, random));
-        StateExport.seed(
+        RaftDirectoryState.seed(
                 new RaftSettings(
                         nodeId(),
                         location.current().advertise().toString(),

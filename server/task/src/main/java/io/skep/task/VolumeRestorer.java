@@ -1,7 +1,7 @@
 package io.skep.task;
 
 import io.skep.backup.restic.Restic;
-import io.skep.control.model.DisplayFormat;
+import io.skep.common.ByteSizes;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
@@ -126,8 +126,8 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
         long needed = restic.size(snapshot);
         long free = Files.getFileStore(directory).getUsableSpace();
         if (needed > free) {
-            throw new IOException("the backup needs " + DisplayFormat.bytes(needed) + ", and only "
-                    + DisplayFormat.bytes(free) + " are free; free some space, or choose another node with --to");
+            throw new IOException("the backup needs " + ByteSizes.format(needed) + ", and only "
+                    + ByteSizes.format(free) + " are free; free some space, or choose another node with --to");
         }
     }
 

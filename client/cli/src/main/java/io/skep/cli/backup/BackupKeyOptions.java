@@ -4,7 +4,6 @@ import io.skep.backup.age.AgeFile;
 import io.skep.backup.age.AgeIdentity;
 import io.skep.backup.age.AgePassphrase;
 import io.skep.backup.age.AgePrivateKey;
-import io.skep.backup.state.LocalBackups;
 import io.skep.backup.state.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.cli.command.CommandContext;
@@ -84,7 +83,7 @@ final class BackupKeyOptions {
     private List<AgePrivateKey> privateKeys(Path file) throws IOException {
         List<Path> files = identityFiles;
         if (files.isEmpty()) {
-            Path local = LocalBackups.keyFileOf(
+            Path local = StateBackup.keyFileOf(
                     Objects.requireNonNull(file.toAbsolutePath().normalize().getParent()));
             if (!Files.exists(local)) {
                 throw new IOException(

@@ -5,7 +5,6 @@ import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.common.NodeCondition;
 import io.skep.config.ListenHost;
-import io.skep.control.model.Nodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +85,7 @@ public final class ConditionFindings {
                     ? CONTAINERD
                     : type.replace('_', ' ');
             findings.add(
-                    node.isEmpty() && Nodes.isBlocking(type)
+                    node.isEmpty() && NodeCondition.isBlocking(type)
                             ? DoctorFinding.fail(subject, text, "")
                             : DoctorFinding.warn(subject, node + text, ""));
         }

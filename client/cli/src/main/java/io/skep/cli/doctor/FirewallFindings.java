@@ -6,8 +6,6 @@ import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
 import io.skep.config.ListenHost;
 import io.skep.linux.SearchPath;
-import io.skep.network.kernel.NamespaceCommands;
-import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.probe.FirewallAdvice;
 import io.skep.network.probe.FirewallAdvice.Port;
 import java.io.IOException;
@@ -38,7 +36,7 @@ public final class FirewallFindings {
 
     /** Returns the findings, given the value of {@code DOCKER_HOST}. */
     public static List<DoctorFinding> of(List<ListenHost> listeners, @Nullable String dockerHost) {
-        List<DoctorFinding> findings = new ArrayList<>(ofRules(NetworkNamespace.ofProcess(), listeners));
+        List<DoctorFinding> findings = new ArrayList<>(ofRules(listeners));
         // ConditionFindings reports a hung daemon, so a timeout is ignored here.
         findings.addAll(CompletableFuture.supplyAsync(
                         () -> ConditionFindings.sockets(listeners, dockerHost).stream()
@@ -52,10 +50,10 @@ public final class FirewallFindings {
         return findings;
     }
 
-    static List<DoctorFinding> ofRules(NetworkNamespace host, List<ListenHost> listeners) {
+    static List<DoctorFinding> ofRules(List<ListenHost> listeners) {
         List<InputChain> filters;
         try {
-            filters = read(host);
+            filters = read();
         } catch (IOException e) {
             return List.of(DoctorFinding.warn(FIREWALL, "failed to read this host's firewall rules", "run as root"));
         }
@@ -89,21 +87,20 @@ public final class FirewallFindings {
         }
     }
 
-    private static List<InputChain> read(NetworkNamespace host) throws IOException {
+    private static List<InputChain> read() throws IOException {
         List<InputChain> filters = new ArrayList<>();
         if (SearchPath.find("nft").isPresent()) {
             // nft mixes warnings about tables that iptables manages into its JSON output.
-            String listing = NamespaceCommands.run(host, "", "nft", "-j", "list", "ruleset")
-                    .replaceAll("# Warning:[^\n]*\n", "");
+            String listing = output("nft", "-j", "list", "ruleset").replaceAll("# Warning:[^\n]*\n", "");
             filters.addAll(NftablesParser.parse(JsonTree.read(listing.getBytes(StandardCharsets.UTF_8))));
         }
         // iptables-legacy would load its kernel modules and create its tables just to list them.
-        boolean legacy = host.run(() ->
-                Files.exists(LEGACY_TABLES) && Files.readString(LEGACY_TABLES).contains("filter"));
+        boolean legacy =
+                Files.exists(LEGACY_TABLES) && Files.readString(LEGACY_TABLES).contains("filter");
         for (String program : legacy ? List.of("iptables-nft", "iptables-legacy") : List.of("iptables-nft")) {
             if (SearchPath.find(program).isPresent()) {
                 try {
-                    filters.add(IptablesParser.parse(NamespaceCommands.run(host, "", program, "-w", "-S")));
+                    filters.add(IptablesParser.parse(output(program, "-w", "-S")));
                 } catch (IOException e) {
                     // iptables cannot list an "ip filter" table that nft created. That table was read above.
                 }
@@ -129,5 +126,15 @@ public final class FirewallFindings {
                     PATHS, JsonFields.message(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
         }
         return findings.isEmpty() ? List.of(DoctorFinding.ok(PATHS, "no path to another node is blocked")) : findings;
+    }
+
+    private static String output(String... command) throws IOException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        process.getOutputStream().close();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (process.onExit().join().exitValue() != 0) {
+            throw new IOException(command[0] + " failed: " + output.strip());
+        }
+        return output;
     }
 }

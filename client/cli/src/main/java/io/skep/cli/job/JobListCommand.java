@@ -5,8 +5,8 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.HumanDuration;
 import io.skep.common.JsonView;
-import io.skep.control.model.DisplayFormat;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -114,7 +114,7 @@ final class JobListCommand implements Callable<Integer> {
         if (run.text("FinishedAt").isEmpty()) {
             return NONE;
         }
-        return DisplayFormat.duration(
+        return HumanDuration.format(
                 Duration.between(Instant.parse(run.text("StartedAt")), Instant.parse(run.text("FinishedAt"))));
     }
 

@@ -6,6 +6,7 @@ import io.skep.config.ListenHost;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -35,8 +36,12 @@ final class FirewallFindingsTest {
     }
 
     private List<DoctorFinding> findings() {
-        return FirewallFindings.ofRules(
-                host, List.of(new ListenHost.Tcp("0.0.0.0", 2376), new ListenHost.Tcp("127.0.0.1", 2375)));
+        try {
+            return host.run(() -> FirewallFindings.ofRules(
+                    List.of(new ListenHost.Tcp("0.0.0.0", 2376), new ListenHost.Tcp("127.0.0.1", 2375))));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private List<String> blocked() {

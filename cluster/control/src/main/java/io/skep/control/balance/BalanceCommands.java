@@ -1,9 +1,9 @@
 package io.skep.control.balance;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.Kind;
@@ -64,8 +64,7 @@ public final class BalanceCommands {
     private static void requireAtLeast(String what, Duration value, Duration minimum) {
         if (value.compareTo(minimum) < 0) {
             throw new CommandException(
-                    Code.INVALID_ARGUMENT,
-                    "invalid " + what + ": expected at least " + DisplayFormat.duration(minimum));
+                    Code.INVALID_ARGUMENT, "invalid " + what + ": expected at least " + HumanDuration.format(minimum));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.balance.DrainPreview.Action;
 import io.skep.control.balance.DrainPreview.DataOutcome;
 import io.skep.control.balance.DrainPreview.TaskOutcome;
@@ -177,7 +178,7 @@ public final class DrainPreviewer {
         boolean startsFirst = isUp() && StartFirstDrainer.applies(state, service, task);
         if (spread.targets().isEmpty()) {
             String stop = startsFirst
-                    ? "; it is stopped after " + DisplayFormat.duration(MoveLabels.drainTimeout(service.getSpec()))
+                    ? "; it is stopped after " + HumanDuration.format(MoveLabels.drainTimeout(service.getSpec()))
                     : "";
             return new TaskOutcome(task, Action.PENDING, "", "no suitable node (" + spread.rejections() + ")" + stop);
         }

@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.balance.RebalancePlan.PlannedMove;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
@@ -296,7 +297,7 @@ public final class Rebalancer implements Loop {
             return "cannot be scheduled" + cause;
         }
         return overdue && !TaskStates.isServing(replacement)
-                ? "did not start within " + DisplayFormat.duration(START_TIMEOUT) + cause
+                ? "did not start within " + HumanDuration.format(START_TIMEOUT) + cause
                 : null;
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.cluster;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
@@ -93,7 +94,7 @@ public final class DownWorkerReaper implements Loop {
                 LOG.info(
                         "control: removing worker {}, which has been down for {}: node.id={}",
                         DisplayFormat.name(node),
-                        DisplayFormat.duration(allowed),
+                        HumanDuration.format(allowed),
                         id);
                 NodeRemoval.remove(transaction, now, node);
             }

@@ -1,11 +1,11 @@
 package io.skep.control.explain;
 
 import io.skep.common.NodeCondition;
+import io.skep.common.ShellWords;
 import io.skep.common.Subnet;
 import io.skep.control.allocator.HostSubnets;
 import io.skep.control.command.NetworkCommands;
 import io.skep.control.model.BoundPorts;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.EngineVersion;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -116,7 +116,7 @@ public final class ClusterConditions {
     }
 
     private static NodeConditionReport collision(Network network, Subnet subnet, Subnet route) {
-        String name = DisplayFormat.shellQuote(nameOf(network));
+        String name = ShellWords.quote(nameOf(network));
         boolean ingress = network.getSpec().getIngress();
         return report(
                 NodeCondition.Type.SUBNET_COLLISION,

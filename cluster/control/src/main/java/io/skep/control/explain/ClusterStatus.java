@@ -1,6 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.common.HumanDuration;
 import io.skep.common.NodeCondition;
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Finding;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.Explanation.RejectionGroup;
@@ -8,7 +10,6 @@ import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.DisplayFormat;
-import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -77,7 +78,7 @@ public final class ClusterStatus {
 
     public static StatusFinding finding(Subject node, NodeConditionReport condition) {
         return new StatusFinding(
-                CRITICAL_CONDITIONS.contains(condition.getType()) || Nodes.isBlocking(condition.getType())
+                CRITICAL_CONDITIONS.contains(condition.getType()) || NodeCondition.isBlocking(condition.getType())
                         ? Severity.CRITICAL
                         : Severity.WARNING,
                 condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())
@@ -177,7 +178,7 @@ public final class ClusterStatus {
             }
         }
         if (node.getStatus().getState() == NodeStatus.State.DOWN) {
-            String quoted = DisplayFormat.shellQuote(name);
+            String quoted = ShellWords.quote(name);
             hints.add(new Hint(
                     "if it is gone for good, remove it",
                     (manager ? "docker node demote " + quoted + "\n" : "") + "docker node rm " + quoted));
@@ -275,8 +276,7 @@ public final class ClusterStatus {
 
     private static Hint why(Service service) {
         return new Hint(
-                "see the state of each task",
-                "skep why " + DisplayFormat.shellQuote(DisplayFormat.serviceName(service)));
+                "see the state of each task", "skep why " + ShellWords.quote(DisplayFormat.serviceName(service)));
     }
 
     private static String describe(RejectionGroup group) {
@@ -311,7 +311,7 @@ public final class ClusterStatus {
             return;
         }
         Duration left = Duration.between(now, certificate.expiry());
-        String time = DisplayFormat.duration(left.abs());
+        String time = HumanDuration.format(left.abs());
         findings.add(new StatusFinding(
                 left.isNegative() ? Severity.CRITICAL : Severity.WARNING,
                 Category.CERTIFICATE,

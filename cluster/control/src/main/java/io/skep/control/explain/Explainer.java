@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
@@ -212,7 +213,7 @@ public final class Explainer {
 
     private static void addUpdate(Service service, FindingCollector findings) {
         UpdateState update = service.getUpdateStatus().getState();
-        String name = DisplayFormat.shellQuote(DisplayFormat.serviceName(service));
+        String name = ShellWords.quote(DisplayFormat.serviceName(service));
         if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
             findings.add(
                     DisplayFormat.serviceName(service),

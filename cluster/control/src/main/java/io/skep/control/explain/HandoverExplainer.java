@@ -1,5 +1,7 @@
 package io.skep.control.explain;
 
+import io.skep.common.HumanDuration;
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.DisplayFormat;
@@ -39,8 +41,7 @@ final class HandoverExplainer {
                 Duration.between(now, ProtoTimes.instant(task.getHandover().getDeadline()));
         return Diagnosis.of(
                 "runs on the drained node " + node + " until its replacement does, for at most "
-                        + DisplayFormat.duration(left) + " more",
-                new Hint(
-                        "end the drain", "docker node update --availability active " + DisplayFormat.shellQuote(node)));
+                        + HumanDuration.format(left) + " more",
+                new Hint("end the drain", "docker node update --availability active " + ShellWords.quote(node)));
     }
 }

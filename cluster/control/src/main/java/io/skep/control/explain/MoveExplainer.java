@@ -1,8 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MoveStatus;
 import io.skep.control.volume.NamedMount;
@@ -64,7 +64,7 @@ final class MoveExplainer {
                             new Hint("move it yourself", command + " --to NODE"),
                             new Hint(
                                     "end the drain",
-                                    "docker node update --availability active " + DisplayFormat.shellQuote(source))));
+                                    "docker node update --availability active " + ShellWords.quote(source))));
         }
     }
 

@@ -1,6 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.common.ByteSizes;
 import io.skep.common.EditDistance;
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.DisplayFormat;
@@ -62,7 +64,7 @@ final class PlacementExplainer {
     PlacementExplainer(ClusterState state, ClusterState seen, String service) {
         this.state = state;
         this.visible = seen;
-        this.service = DisplayFormat.shellQuote(service);
+        this.service = ShellWords.quote(service);
     }
 
     /** Returns the name of a node, or the empty string if it is hidden from the caller. */
@@ -130,9 +132,9 @@ final class PlacementExplainer {
         if (reserved.getMemoryBytes() > load.freeMemoryBytes()) {
             missing.add(shortage(
                     "memory",
-                    DisplayFormat.bytes(reserved.getMemoryBytes()),
-                    DisplayFormat.bytes(load.freeMemoryBytes()),
-                    DisplayFormat.bytes(all.getMemoryBytes())));
+                    ByteSizes.format(reserved.getMemoryBytes()),
+                    ByteSizes.format(load.freeMemoryBytes()),
+                    ByteSizes.format(all.getMemoryBytes())));
         }
         if (reserved.getNanoCpus() > load.freeNanoCpus()) {
             missing.add(shortage(
@@ -284,7 +286,7 @@ final class PlacementExplainer {
     static Hint activateHint(Node node) {
         return new Hint(
                 "set " + DisplayFormat.name(node) + " to active",
-                "docker node update --availability active " + DisplayFormat.shellQuote(DisplayFormat.name(node)));
+                "docker node update --availability active " + ShellWords.quote(DisplayFormat.name(node)));
     }
 
     private String reservation(Resources reserved) {
@@ -296,7 +298,7 @@ final class PlacementExplainer {
             command.append(" --reserve-cpu CPUS");
         }
         for (GenericResource generic : reserved.getGenericList()) {
-            command.append(" --generic-resource-rm ").append(DisplayFormat.shellQuote(kind(generic)));
+            command.append(" --generic-resource-rm ").append(ShellWords.quote(kind(generic)));
         }
         return command.append(' ').append(service).toString();
     }
@@ -389,8 +391,8 @@ final class PlacementExplainer {
         String better = key + (constraint.equal() ? "==" : "!=") + value;
         return new Hint(
                 text + "; did you mean " + better + "?",
-                "docker service update --constraint-rm " + DisplayFormat.shellQuote(written) + " --constraint-add "
-                        + DisplayFormat.shellQuote(better) + " " + service);
+                "docker service update --constraint-rm " + ShellWords.quote(written) + " --constraint-add "
+                        + ShellWords.quote(better) + " " + service);
     }
 
     /** Suggests adding the label to a node where that would help, or else removing the constraint. */
@@ -399,13 +401,13 @@ final class PlacementExplainer {
         return constraint.equal() && key.startsWith(Constraint.NODE_LABELS)
                 ? new Hint(
                         text + "; add the label to a node",
-                        "docker node update --label-add " + DisplayFormat.shellQuote(label + "=" + constraint.value())
+                        "docker node update --label-add " + ShellWords.quote(label + "=" + constraint.value())
                                 + " "
-                                + (isVisible(example) ? DisplayFormat.shellQuote(DisplayFormat.name(example)) : "NODE"))
+                                + (isVisible(example) ? ShellWords.quote(DisplayFormat.name(example)) : "NODE"))
                 : new Hint(text + "; remove the constraint", remove(written));
     }
 
     private String remove(String written) {
-        return "docker service update --constraint-rm " + DisplayFormat.shellQuote(written) + " " + service;
+        return "docker service update --constraint-rm " + ShellWords.quote(written) + " " + service;
     }
 }

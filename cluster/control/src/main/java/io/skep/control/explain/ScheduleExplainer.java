@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.common.HumanDuration;
 import io.skep.common.Times;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
@@ -28,12 +29,12 @@ final class ScheduleExplainer {
             return last + "; suspended, because it has 0 replicas";
         }
         Instant next = new HandledTimes(schedule.cron(), job.getSchedule().getHandledList()).next(now);
-        return last + "; next run in " + DisplayFormat.duration(Duration.between(now, next)) + ", at "
+        return last + "; next run in " + HumanDuration.format(Duration.between(now, next)) + ", at "
                 + Times.format(next);
     }
 
     static String describe(JobRun run, Instant now) {
-        String ago = DisplayFormat.duration(
+        String ago = HumanDuration.format(
                 Duration.between(Times.of(run.hasFinishedAt() ? run.getFinishedAt() : run.getStartedAt()), now));
         return "run " + run.getNumber()
                 + switch (run.getState()) {

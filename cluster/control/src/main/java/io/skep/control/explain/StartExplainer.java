@@ -1,6 +1,7 @@
 package io.skep.control.explain;
 
 import io.skep.common.EditDistance;
+import io.skep.common.HumanDuration;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
@@ -80,7 +81,7 @@ final class StartExplainer {
     }
 
     private static String bound() {
-        return ", for at most " + DisplayFormat.duration(StartOrder.OPTIONAL_WAIT);
+        return ", for at most " + HumanDuration.format(StartOrder.OPTIONAL_WAIT);
     }
 
     private String cause(Service other, Dependency dependency) {

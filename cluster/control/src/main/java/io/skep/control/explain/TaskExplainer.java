@@ -1,5 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.common.ByteSizes;
+import io.skep.common.HumanDuration;
+import io.skep.common.ShellWords;
 import io.skep.common.TaskErrors;
 import io.skep.control.bind.BindSources;
 import io.skep.control.explain.Explanation.Hint;
@@ -83,7 +86,7 @@ final class TaskExplainer {
 
     /** Returns how long the task has been in its state. */
     String age(Task task) {
-        return DisplayFormat.duration(Duration.between(TaskStates.statusTime(task), now));
+        return HumanDuration.format(Duration.between(TaskStates.statusTime(task), now));
     }
 
     /** Returns whether the task is desired and reported as running, on a node that is not down. */
@@ -155,7 +158,7 @@ final class TaskExplainer {
         if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
             Duration left = Duration.between(now, restarts.startAt(state, service, task));
             return Diagnosis.of(
-                    failures(service, before) + "; the new task will start in " + DisplayFormat.duration(left)
+                    failures(service, before) + "; the new task will start in " + HumanDuration.format(left)
                             + " (restart delay)",
                     failureHints(before).toArray(Hint[]::new));
         }
@@ -170,7 +173,7 @@ final class TaskExplainer {
                     .anyMatch(other -> !other.getId().equals(task.getId()) && !TaskStates.isStopped(state, other));
             return stopping
                     ? "is waiting on " + node + " for the previous task to stop"
-                    : "will start on " + node + " in " + DisplayFormat.duration(Duration.between(now, startAt))
+                    : "will start on " + node + " in " + HumanDuration.format(Duration.between(now, startAt))
                             + " (restart delay)";
         }
         String age = age(task);
@@ -301,7 +304,7 @@ final class TaskExplainer {
                             new Hint(
                                     "restart it whenever it exits",
                                     "docker service update --restart-condition any "
-                                            + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+                                            + ShellWords.quote(DisplayFormat.serviceName(service))));
         }
         if (!failed(task)) {
             return Diagnosis.of(describeTermination(task, null));
@@ -317,7 +320,7 @@ final class TaskExplainer {
                             : new Hint(
                                     "redeploy the service",
                                     "docker service update --force "
-                                            + DisplayFormat.shellQuote(DisplayFormat.serviceName(service))));
+                                            + ShellWords.quote(DisplayFormat.serviceName(service))));
         }
         String why = task.getSpec().getRestart().getMaxAttempts() > 0
                         && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
@@ -353,7 +356,7 @@ final class TaskExplainer {
             }
         }
         String often = count > 1
-                ? count + " times in " + DisplayFormat.duration(Duration.between(first, now)) + ", most recently "
+                ? count + " times in " + HumanDuration.format(Duration.between(first, now)) + ", most recently "
                 : "";
         return switch (last.getStatus().getState()) {
             case REJECTED ->
@@ -424,7 +427,7 @@ final class TaskExplainer {
     private List<Hint> failureHints(Task task) {
         String error = error(task).toLowerCase(Locale.ROOT);
         TaskSpec spec = task.getSpec();
-        String service = DisplayFormat.shellQuote(task.getServiceAnnotations().getName());
+        String service = ShellWords.quote(task.getServiceAnnotations().getName());
         // Check these first: such an error can end with arbitrary health check output.
         if (error.contains(TaskErrors.OUT_OF_MEMORY)) {
             return List.of(memoryHint(task, service), logsHint(task));
@@ -444,15 +447,15 @@ final class TaskExplainer {
             if (error.contains("bind source path does not exist")) {
                 return List.of(new Hint(
                         "create the bind mount's source path on " + nodeOf(task) + ", or exclude that node",
-                        "docker service update --constraint-add "
-                                + DisplayFormat.shellQuote("node.id!=" + task.getNodeId()) + " " + service));
+                        "docker service update --constraint-add " + ShellWords.quote("node.id!=" + task.getNodeId())
+                                + " " + service));
             }
             if (error.contains("image") || error.contains("manifest") || error.contains("pull")) {
                 String image = DisplayFormat.imageName(spec);
                 return List.of(new Hint(
                         "check the image name and that " + nodeOf(task) + " can reach the registry; for a private"
                                 + " image, run docker login and send the credentials to the nodes",
-                        "docker service update --with-registry-auth --image " + DisplayFormat.shellQuote(image) + " "
+                        "docker service update --with-registry-auth --image " + ShellWords.quote(image) + " "
                                 + service));
             }
             return List.of();
@@ -476,14 +479,14 @@ final class TaskExplainer {
     }
 
     private static Hint logsHint(Task task) {
-        return new Hint("check its logs", "docker service logs " + DisplayFormat.shellQuote(task.getId()));
+        return new Hint("check its logs", "docker service logs " + ShellWords.quote(task.getId()));
     }
 
     private Hint memoryHint(Task task, String service) {
         long limit = task.getSpec().getResources().getLimits().getMemoryBytes();
         return limit > 0
                 ? new Hint(
-                        "raise its memory limit of " + DisplayFormat.bytes(limit),
+                        "raise its memory limit of " + ByteSizes.format(limit),
                         "docker service update --limit-memory SIZE " + service)
                 : new Hint(
                         "it has no memory limit, so " + nodeOf(task) + " ran out of memory; reserve what it needs",

@@ -1,14 +1,11 @@
 package io.skep.control.model;
 
-import io.skep.common.ByteSizes;
-import io.skep.common.ShellWords;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.time.Duration;
 
 /** Formats the names of cluster objects, and CPU counts, for messages. */
 public final class DisplayFormat {
@@ -41,10 +38,6 @@ public final class DisplayFormat {
         return digest > 0 ? image.substring(0, digest) : image;
     }
 
-    public static String bytes(long bytes) {
-        return ByteSizes.format(bytes);
-    }
-
     public static String cpus(long nanoCpus) {
         return plain(BigDecimal.valueOf(Math.max(0, nanoCpus)).divide(BigDecimal.valueOf(NANOS_PER_CPU)), 2);
     }
@@ -53,22 +46,5 @@ public final class DisplayFormat {
     private static String plain(BigDecimal value, int digits) {
         BigDecimal rounded = value.setScale(digits, RoundingMode.DOWN).stripTrailingZeros();
         return rounded.signum() == 0 ? "0" : rounded.toPlainString();
-    }
-
-    /** Returns a length of time in its largest unit. */
-    public static String duration(Duration duration) {
-        long seconds = Math.max(0, duration.toSeconds());
-        if (seconds < 120) {
-            return seconds == 1 ? "1 second" : seconds + " seconds";
-        }
-        if (seconds < 2 * 3600) {
-            return seconds / 60 + " minutes";
-        }
-        return seconds < 48 * 3600 ? seconds / 3600 + " hours" : seconds / (24 * 3600) + " days";
-    }
-
-    /** Returns a word for a shell, in quotes where it needs them. */
-    public static String shellQuote(String word) {
-        return ShellWords.quote(word);
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.control.model;
 
+import io.skep.common.ShellWords;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Service;
@@ -82,7 +83,7 @@ public final class HostOptionResolver {
             if (value != null && isInactive(label, value, spec) && !setsNothing(label, value)) {
                 warnings.add("label " + label.key() + " has no effect, because it was set before this cluster supported"
                         + " it; to activate it, run \"docker service update --label-rm " + label.key() + " "
-                        + DisplayFormat.shellQuote(spec.getAnnotations().getName()) + "\" and add it again");
+                        + ShellWords.quote(spec.getAnnotations().getName()) + "\" and add it again");
             }
             if (value == null && spec.getTask().getContainer().containsLabels(label.key())) {
                 warnings.add("container label " + label.key() + " has no effect; make it a service label with --label,"

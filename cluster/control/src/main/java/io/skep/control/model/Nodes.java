@@ -6,16 +6,12 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Node queries shared by commands and control loops. */
 public final class Nodes {
     /** Engine label that the leader adds to a node that cannot run containers; its value is the reason. */
     public static final String WITHOUT_EXECUTOR_LABEL = "io.skep.without-executor";
-
-    private static final Set<String> BLOCKING_CONDITIONS =
-            Set.of(NodeCondition.Type.RUNTIME_UNAVAILABLE.id(), NodeCondition.Type.DISK_UNWRITABLE.id());
 
     private Nodes() {}
 
@@ -35,16 +31,11 @@ public final class Nodes {
     /** Returns a reported condition that prevents the node from starting tasks, or null. */
     public static @Nullable NodeConditionReport blockingCondition(Node node) {
         for (NodeConditionReport condition : node.getDescription().getConditionsList()) {
-            if (isBlocking(condition.getType())) {
+            if (NodeCondition.isBlocking(condition.getType())) {
                 return condition;
             }
         }
         return null;
-    }
-
-    /** Returns whether a type of condition keeps new tasks off its node. */
-    public static boolean isBlocking(String conditionType) {
-        return BLOCKING_CONDITIONS.contains(conditionType);
     }
 
     /** Returns whether the change may alter which tasks the node can or must have; most changes of nodes do not. */

@@ -9,6 +9,7 @@ import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
+import io.skep.wire.TaskState;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -66,7 +67,7 @@ public record StackFileTree(String stack, String digest) {
     public static Set<StackFileTree> ofTasks(Collection<Task> tasks) {
         Set<StackFileTree> trees = new TreeSet<>(ORDER);
         for (Task task : tasks) {
-            if (!TaskStates.isTerminal(task)) {
+            if (task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE) {
                 addMounted(trees, task.getServiceAnnotations(), task.getSpec());
             }
         }

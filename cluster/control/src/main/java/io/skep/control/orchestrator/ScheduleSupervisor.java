@@ -1,11 +1,11 @@
 package io.skep.control.orchestrator;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobRuns;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.job.RunProgress;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
@@ -120,7 +120,7 @@ public final class ScheduleSupervisor implements Loop {
         if (end.isAfter(now)) {
             timeouts.put(job.getId(), end);
         } else {
-            JobRuns.finish(job, JobRun.State.TIMED_OUT, "it did not finish in " + DisplayFormat.duration(timeout), now);
+            JobRuns.finish(job, JobRun.State.TIMED_OUT, "it did not finish in " + HumanDuration.format(timeout), now);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.rotation;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
@@ -140,7 +141,7 @@ public final class RotationSupervisor implements Loop {
                     return new Failure(
                             service,
                             "did not start task " + DisplayFormat.name(task) + " within "
-                                    + DisplayFormat.duration(timeout) + cause(task));
+                                    + HumanDuration.format(timeout) + cause(task));
                 }
                 watch.timeoutCheck = deadline.isBefore(watch.timeoutCheck) ? deadline : watch.timeoutCheck;
             }

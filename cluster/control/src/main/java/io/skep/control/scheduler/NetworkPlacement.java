@@ -1,6 +1,6 @@
 package io.skep.control.scheduler;
 
-import io.skep.control.model.DisplayFormat;
+import io.skep.common.ShellWords;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
@@ -101,7 +101,7 @@ final class NetworkPlacement {
                                 + nodeName(volume.getNodeId()),
                         new Choice(
                                 "move the volume",
-                                "skep volume move " + volume.getName() + " --to " + DisplayFormat.shellQuote(node)));
+                                "skep volume move " + volume.getName() + " --to " + ShellWords.quote(node)));
             }
         }
         return null;

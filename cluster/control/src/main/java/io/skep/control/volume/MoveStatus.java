@@ -1,6 +1,6 @@
 package io.skep.control.volume;
 
-import io.skep.control.model.DisplayFormat;
+import io.skep.common.ByteSizes;
 import io.skep.store.ClusterState;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeProgress;
@@ -40,8 +40,8 @@ public final class MoveStatus {
                 Locale.ROOT,
                 ", pass %d: %s of %s, %,d of %,d files",
                 progress.getPass(),
-                DisplayFormat.bytes(progress.getBytes()),
-                DisplayFormat.bytes(Math.max(progress.getBytes(), progress.getTotalBytes())),
+                ByteSizes.format(progress.getBytes()),
+                ByteSizes.format(Math.max(progress.getBytes(), progress.getTotalBytes())),
                 progress.getFiles(),
                 Math.max(progress.getFiles(), progress.getTotalFiles()));
     }

@@ -1,7 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.SharedVolumeTerms;
-import io.skep.control.model.DisplayFormat;
+import io.skep.common.ShellWords;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
@@ -118,7 +118,7 @@ public final class SharedVolumeRules {
                         "no suitable node has mounted the file system of shared volume " + name + " (ID "
                                 + volume.getFileSystemId() + ")",
                         mount,
-                        new Choice("use another file system", "skep volume release " + DisplayFormat.shellQuote(name)));
+                        new Choice("use another file system", "skep volume release " + ShellWords.quote(name)));
     }
 
     /** Returns the record after a task was assigned to a node. */

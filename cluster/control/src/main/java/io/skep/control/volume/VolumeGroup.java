@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.ShellWords;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NodeCapabilities;
@@ -157,7 +158,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                     return "it is still deleting its old copy of volume " + volume.getName() + "; try again shortly";
                 } else if (!copy.hasExpiresAt()) {
                     return "it has another copy of volume " + volume.getName() + "; delete that with \"skep volume rm "
-                            + volume.getName() + " --node " + DisplayFormat.shellQuote(DisplayFormat.name(target))
+                            + volume.getName() + " --node " + ShellWords.quote(DisplayFormat.name(target))
                             + "\"";
                 }
             }

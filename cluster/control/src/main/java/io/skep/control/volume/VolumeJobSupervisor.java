@@ -1,6 +1,6 @@
 package io.skep.control.volume;
 
-import io.skep.control.model.DisplayFormat;
+import io.skep.common.HumanDuration;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
@@ -84,7 +84,7 @@ public final class VolumeJobSupervisor implements Loop {
                     (job.getPhase() == Phase.RUNNING
                                     ? "it did not finish within "
                                     : "its tasks were stopped for the limit of ")
-                            + DisplayFormat.duration(limit));
+                            + HumanDuration.format(limit));
         } else if (job.getPhase() == Phase.STOPPING && haveStopped(state, volume)) {
             // Keep the start time, because the limit covers both phases.
             transaction.put(

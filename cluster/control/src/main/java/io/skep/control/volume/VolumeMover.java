@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.HumanDuration;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
@@ -141,7 +142,7 @@ public final class VolumeMover implements Loop {
         if (state.getPhase() != Phase.WAITING || !state.getError().equals(problem)) {
             move.retry(problem);
         } else if (isDue(ProtoTimes.instant(state.getSince()).plus(NODE_WAIT_MAX), now)) {
-            move.end(Phase.FAILED, problem + ", and did not return within " + DisplayFormat.duration(NODE_WAIT_MAX));
+            move.end(Phase.FAILED, problem + ", and did not return within " + HumanDuration.format(NODE_WAIT_MAX));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.ShellWords;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
@@ -173,8 +174,7 @@ public final class VolumePlacement {
                             + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused"),
                     new Choice(
                             "activate the node",
-                            "docker node update --availability active "
-                                    + DisplayFormat.shellQuote(DisplayFormat.name(owner))),
+                            "docker node update --availability active " + ShellWords.quote(DisplayFormat.name(owner))),
                     move(volume),
                     release(volume));
         }
@@ -190,7 +190,7 @@ public final class VolumePlacement {
             }
             if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
                 String node = VolumeRecords.nodeName(state, nodeId);
-                String arguments = volume.getName() + " --node " + DisplayFormat.shellQuote(node);
+                String arguments = volume.getName() + " --node " + ShellWords.quote(node);
                 return new VolumeObstacle(
                         "node " + node + " has a stale copy of volume " + volume.getName(),
                         new Choice("delete the copy", "skep volume rm " + arguments),

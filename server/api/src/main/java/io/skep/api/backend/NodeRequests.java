@@ -1,9 +1,9 @@
 package io.skep.api.backend;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.ByteSizes;
 import io.skep.common.JsonTree;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.DisplayFormat;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.wire.Node;
@@ -58,7 +58,7 @@ public final class NodeRequests {
             status = Math.max(status, answer.getStatus());
             body = body.concat(answer.getData());
             if (body.size() > RESPONSE_BYTES_MAX) {
-                throw new IOException("the node's response exceeds " + DisplayFormat.bytes(RESPONSE_BYTES_MAX));
+                throw new IOException("the node's response exceeds " + ByteSizes.format(RESPONSE_BYTES_MAX));
             }
         } while (!answer.getEnd());
         if (status >= 300) {

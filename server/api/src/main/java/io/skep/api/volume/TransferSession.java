@@ -1,9 +1,9 @@
 package io.skep.api.volume;
 
 import io.skep.api.http.DuplexStream;
+import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
 import io.skep.common.TransferFrame;
-import io.skep.control.model.DisplayFormat;
 import io.skep.engine.copy.TreeSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -73,8 +73,8 @@ final class TransferSession {
         try {
             send(TransferFrame.of(
                     TransferFrame.PROGRESS,
-                    DisplayFormat.bytes(done.bytes()) + " of " + DisplayFormat.bytes(total.bytes()) + ", "
-                            + done.files() + " of " + total.files() + " files"));
+                    ByteSizes.format(done.bytes()) + " of " + ByteSizes.format(total.bytes()) + ", " + done.files()
+                            + " of " + total.files() + " files"));
         } catch (IOException e) {
             // The disconnect interrupts the transfer.
             LOG.debug("volume: failed to report progress: {}", e.getMessage());

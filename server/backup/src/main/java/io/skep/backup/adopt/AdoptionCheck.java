@@ -5,7 +5,7 @@ import static io.skep.backup.adopt.AdoptionFinding.warning;
 
 import com.google.protobuf.Message;
 import io.skep.backup.state.BackupContents;
-import io.skep.backup.state.RestoredCluster;
+import io.skep.backup.state.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.control.allocator.NetworkAllocator;
 import io.skep.control.model.DisplayFormat;
@@ -78,7 +78,7 @@ public final class AdoptionCheck {
             return;
         }
         try {
-            var _ = RestoredCluster.authority(cluster);
+            var _ = StateBackup.authority(cluster);
         } catch (CredentialException e) {
             findings.add(blocker("the root CA is not usable (" + e.getMessage()
                     + "); replace it with \"docker swarm ca --rotate\""));

@@ -1,9 +1,9 @@
 package io.skep.backup.mount;
 
 import io.skep.backup.mount.MountStatus.Protection;
+import io.skep.common.ShellWords;
 import io.skep.common.files.ShippedFiles;
 import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.volume.BackupLabels;
@@ -182,7 +182,7 @@ public final class MountCoverage {
         } else if (!labels.isScheduled(volume)) {
             add(target, source, Protection.BACKED_UP, "once it has data");
         } else {
-            Hint run = new Hint("back it up now", "skep backup run " + DisplayFormat.shellQuote(volume.getName()));
+            Hint run = new Hint("back it up now", "skep backup run " + ShellWords.quote(volume.getName()));
             add(target, source, Protection.UNPROTECTED, "it has no backup yet", run);
         }
     }

@@ -1,7 +1,6 @@
 package io.skep.backup.mount;
 
-import static io.skep.control.model.DisplayFormat.shellQuote;
-
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
@@ -60,7 +59,7 @@ final class MountHints {
                         ? PER_SLOT
                         : new Hint(
                                 "pin it, which keeps all its tasks on that node",
-                                "skep volume adopt " + shellQuote(mount.name()) + " --node " + node));
+                                "skep volume adopt " + ShellWords.quote(mount.name()) + " --node " + node));
     }
 
     List<Hint> backUpBind(Mount mount) {
@@ -92,7 +91,8 @@ final class MountHints {
         List<String> targets = new ArrayList<>(listed);
         targets.add(BackupLabels.cleanPath(target));
         return new Hint(
-                text + inStackFile(), update("--label-add " + shellQuote(label + "=" + String.join(",", targets))));
+                text + inStackFile(),
+                update("--label-add " + ShellWords.quote(label + "=" + String.join(",", targets))));
     }
 
     private String inStackFile() {
@@ -106,7 +106,7 @@ final class MountHints {
     }
 
     private String name() {
-        return shellQuote(DisplayFormat.serviceName(service));
+        return ShellWords.quote(DisplayFormat.serviceName(service));
     }
 
     private List<Task> activeTasks() {
@@ -120,6 +120,6 @@ final class MountHints {
         List<String> ids =
                 activeTasks().stream().map(Task::getNodeId).distinct().toList();
         Node node = ids.size() == 1 ? state.nodes().get(ids.getFirst()) : null;
-        return node == null || !NodeCapabilities.isSkep(node) ? null : shellQuote(DisplayFormat.name(node));
+        return node == null || !NodeCapabilities.isSkep(node) ? null : ShellWords.quote(DisplayFormat.name(node));
     }
 }

@@ -3,8 +3,8 @@ package io.skep.backup.run;
 import com.google.protobuf.Timestamp;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.NodeCondition;
+import io.skep.common.ShellWords;
 import io.skep.common.Times;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.model.StackFileTree;
 import io.skep.control.volume.BackupLabels;
@@ -217,6 +217,6 @@ public final class BackupStatus {
                 "remove the cause, and run it again\n"
                         + (step.volume().isEmpty()
                                 ? "skep backup " + (step.kind().equals(CHECK) ? CHECK : "run")
-                                : "skep backup run " + DisplayFormat.shellQuote(step.volume())));
+                                : "skep backup run " + ShellWords.quote(step.volume())));
     }
 }

@@ -53,12 +53,7 @@ public final class LocalBackups {
 
     public LocalBackups(Path dataRoot, String clusterId) {
         this.directory = dataRoot.resolve("backups").resolve(clusterId);
-        this.keyFile = keyFileOf(directory);
-    }
-
-    /** Returns where the key of the backups in a directory is, unless the cluster is autolocked. */
-    public static Path keyFileOf(Path directory) {
-        return directory.resolveSibling(directory.getFileName() + ".key");
+        this.keyFile = StateBackup.keyFileOf(directory);
     }
 
     /** Lists the backups, newest first. The version orders them, because clocks can be wrong. */

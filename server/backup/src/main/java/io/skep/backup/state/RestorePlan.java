@@ -1,6 +1,7 @@
 package io.skep.backup.state;
 
 import io.skep.backup.state.BackupContents.Item;
+import io.skep.common.HumanDuration;
 import io.skep.control.model.DisplayFormat;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -77,7 +78,7 @@ public final class RestorePlan {
         String tasks = count + (count == 1 ? " task" : " tasks");
         String name = DisplayFormat.name(node);
         if (RestoredCluster.isAwaited(node, workerTimeout)) {
-            return "wait " + DisplayFormat.duration(workerTimeout) + " for worker " + name + ", which keeps " + tasks
+            return "wait " + HumanDuration.format(workerTimeout) + " for worker " + name + ", which keeps " + tasks
                     + " if it reconnects";
         }
         return (node.getRole() == NodeRole.MANAGER ? "demote manager " + name + ", mark it" : "mark worker " + name)

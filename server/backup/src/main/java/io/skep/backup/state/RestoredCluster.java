@@ -1,7 +1,5 @@
 package io.skep.backup.state;
 
-import io.skep.certs.CredentialException;
-import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.RestoredVolumes;
@@ -14,7 +12,6 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
-import io.skep.wire.RootCA;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,18 +24,6 @@ public final class RestoredCluster {
     private static final Duration CLOCK_ERROR = Duration.ofHours(1);
 
     private RestoredCluster() {}
-
-    /** Returns the CA that signs a cluster's node certificates, also during a root rotation. */
-    public static RootCertificateAuthority authority(Cluster cluster) throws CredentialException {
-        RootCA root = cluster.getRootCa();
-        RootCertificateAuthority current = RootCertificateAuthority.load(root.getCaCert(), root.getCaKey());
-        if (root.getRootRotation().getCaKey().isEmpty()) {
-            return current;
-        }
-        RootCertificateAuthority next = RootCertificateAuthority.load(
-                root.getRootRotation().getCaCert(), root.getRootRotation().getCaKey());
-        return current.rotatingTo(next, current.crossSign(next.trustRoot()));
-    }
 
     /**
      * Returns the state without any manager.

@@ -2,6 +2,8 @@ package io.skep.backup.state;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.skep.certs.CredentialException;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.ByteSizes;
 import io.skep.common.Times;
 import io.skep.control.model.DisplayFormat;
 import io.skep.store.ClusterState;
@@ -10,6 +12,7 @@ import io.skep.store.StateExport;
 import io.skep.wire.BackupHeader;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
+import io.skep.wire.RootCA;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
@@ -18,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -73,7 +77,7 @@ public record StateBackup(BackupHeader header, ClusterState state) {
         }
         if (bytes.size() > BYTES_MAX) {
             throw new IOException("the compressed cluster state exceeds the backup limit of "
-                    + DisplayFormat.bytes(BYTES_MAX) + "; lower --task-history-limit or remove unused objects");
+                    + ByteSizes.format(BYTES_MAX) + "; lower --task-history-limit or remove unused objects");
         }
         return bytes.toByteArray();
     }
@@ -100,7 +104,7 @@ public record StateBackup(BackupHeader header, ClusterState state) {
                 throw new EOFException();
             }
             StateBackup backup = new StateBackup(header, state);
-            var _ = RestoredCluster.authority(backup.cluster());
+            var _ = authority(backup.cluster());
             return backup;
         } catch (EOFException | ZipException | InvalidProtocolBufferException e) {
             throw new IOException("the backup is truncated or damaged; use another copy or an earlier backup", e);
@@ -113,5 +117,22 @@ public record StateBackup(BackupHeader header, ClusterState state) {
     @Override
     public String toString() {
         return "StateBackup[" + createdAt() + "]";
+    }
+
+    /** Returns the CA that signs a cluster's node certificates, also during a root rotation. */
+    public static RootCertificateAuthority authority(Cluster cluster) throws CredentialException {
+        RootCA root = cluster.getRootCa();
+        RootCertificateAuthority current = RootCertificateAuthority.load(root.getCaCert(), root.getCaKey());
+        if (root.getRootRotation().getCaKey().isEmpty()) {
+            return current;
+        }
+        RootCertificateAuthority next = RootCertificateAuthority.load(
+                root.getRootRotation().getCaCert(), root.getRootRotation().getCaKey());
+        return current.rotatingTo(next, current.crossSign(next.trustRoot()));
+    }
+
+    /** Returns where the key of the backups in a directory is, unless the cluster is autolocked. */
+    public static Path keyFileOf(Path directory) {
+        return directory.resolveSibling(directory.getFileName() + ".key");
     }
 }

@@ -5,8 +5,8 @@ import static io.skep.backup.adopt.AdoptionFinding.note;
 import static io.skep.backup.adopt.AdoptionFinding.warning;
 
 import io.skep.backup.adopt.AdoptionFinding;
+import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
-import io.skep.control.model.DisplayFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,11 +125,11 @@ final class DockerHostCheck {
         }
         long free = Files.getFileStore(existing).getUsableSpace();
         findings.add(note("images to copy: " + usage.list("Images").size() + " ("
-                + DisplayFormat.bytes(usage.number("LayersSize")) + "); volumes: "
-                + docker.volumes().size() + " (" + DisplayFormat.bytes(volumeBytes) + ")"));
+                + ByteSizes.format(usage.number("LayersSize")) + "); volumes: "
+                + docker.volumes().size() + " (" + ByteSizes.format(volumeBytes) + ")"));
         if (needed > free) {
-            findings.add(blocker("the copies need " + DisplayFormat.bytes(needed) + ", but " + dataRoot + " has only "
-                    + DisplayFormat.bytes(free) + " free; remove unused images and volumes, or add space"));
+            findings.add(blocker("the copies need " + ByteSizes.format(needed) + ", but " + dataRoot + " has only "
+                    + ByteSizes.format(free) + " free; remove unused images and volumes, or add space"));
         }
     }
 }

@@ -23,6 +23,7 @@
     <module>base/yaml</module>
     <module>cluster/raft</module>
     <module>cluster/store</module>
+    <module>cluster/backup-file</module>
     <module>cluster/control</module>
     <module>cluster/manager</module>
     <module>cluster/agent</module>
@@ -132,6 +133,11 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>backup-file</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

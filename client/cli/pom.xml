@@ -20,7 +20,14 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
-      <artifactId>backup</artifactId>
+      <artifactId>backup-file</artifactId>
+      <!-- The client reads snapshots, but runs no Raft. PackageOrderTest checks that. -->
+      <exclusions>
+        <exclusion>
+          <groupId>io.skep</groupId>
+          <artifactId>raft</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
@@ -37,6 +44,7 @@
     <dependency>
       <groupId>io.skep</groupId>
       <artifactId>network</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>

@@ -15,7 +15,14 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
-      <artifactId>backup</artifactId>
+      <artifactId>backup-file</artifactId>
+      <!-- The client reads snapshots, but runs no Raft. PackageOrderTest checks that. -->
+      <exclusions>
+        <exclusion>
+          <groupId>io.skep</groupId>
+          <artifactId>raft</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>

@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>raft</artifactId>
     </dependency>
   </dependencies>

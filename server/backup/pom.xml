@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>backup-file</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>linux</artifactId>
     </dependency>
     <dependency>

@@ -29,9 +29,5 @@
       <groupId>io.skep</groupId>
       <artifactId>engine-log</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.skep</groupId>
-      <artifactId>network</artifactId>
-    </dependency>
   </dependencies>
 </project>

@@ -1,8 +1,8 @@
 package io.skep.engine;
 
 import io.skep.common.RegistrySettings;
+import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.HostConfig;
-import io.skep.network.NetworkSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeConditions;
 import io.skep.common.RegistrySettings;
+import io.skep.common.network.NetworkSettings;
 import io.skep.containerd.Tar;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.TestEngine;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.PortBindings;
 import io.skep.linux.AtomicFiles;
-import io.skep.network.NetworkSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

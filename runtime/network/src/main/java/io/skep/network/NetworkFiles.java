@@ -2,6 +2,7 @@ package io.skep.network;
 
 import io.skep.common.OciMount;
 import io.skep.common.Subnet;
+import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;

@@ -5,6 +5,7 @@ import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;
 import io.skep.common.Subnet;
 import io.skep.common.Times;
+import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.NetworkRecord;
 import io.skep.network.kernel.Bridges;

@@ -2,6 +2,7 @@ package io.skep.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.network.dns.DnsClient;

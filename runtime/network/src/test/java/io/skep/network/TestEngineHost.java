@@ -1,6 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.EngineEvent;
+import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;

@@ -2,11 +2,11 @@ package io.skep.api;
 
 import io.skep.common.NodeConditions;
 import io.skep.common.RegistrySettings;
+import io.skep.common.network.NetworkSettings;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.record.HostConfig;
 import io.skep.linux.AtomicFiles;
-import io.skep.network.NetworkSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

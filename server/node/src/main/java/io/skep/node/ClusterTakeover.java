@@ -1,7 +1,7 @@
 package io.skep.node;
 
 import com.google.protobuf.ByteString;
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.Identifiers;
 import io.skep.certs.swarm.CertificateRequest;

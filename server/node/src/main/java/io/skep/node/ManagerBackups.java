@@ -1,8 +1,8 @@
 package io.skep.node;
 
 import io.skep.agent.ca.LiveCredentials;
+import io.skep.backup.file.StateBackup;
 import io.skep.backup.state.LocalBackups;
-import io.skep.backup.state.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;

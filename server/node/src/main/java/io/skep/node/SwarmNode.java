@@ -1,7 +1,7 @@
 package io.skep.node;
 
+import io.skep.backup.file.StateBackup;
 import io.skep.backup.state.LocalBackups;
-import io.skep.backup.state.StateBackup;
 import io.skep.common.NodeConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.registry.RegistryPeers;

@@ -2,8 +2,8 @@ package io.skep.node;
 
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTreeSource;
-import io.skep.control.model.StackFileTree;
 import io.skep.registry.files.ManagerFileTrees;
+import io.skep.store.view.StackFileTree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Supplier;

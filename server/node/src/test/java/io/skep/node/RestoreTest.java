@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgePassphrase;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
 import io.skep.backup.state.RestoredCluster;
-import io.skep.backup.state.StateBackup;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.node.SwarmNode.LocalState;
 import io.skep.wire.Annotations;

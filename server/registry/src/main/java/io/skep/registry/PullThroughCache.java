@@ -2,13 +2,13 @@ package io.skep.registry;
 
 import io.skep.common.EngineException;
 import io.skep.common.ReferenceGrammar;
-import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
 import io.skep.image.distribution.RegistryException;
 import io.skep.image.distribution.Repository;
 import io.skep.image.oci.Reference;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.RegistryImage;
 import java.io.IOException;
 import java.time.Duration;

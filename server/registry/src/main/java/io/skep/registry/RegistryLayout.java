@@ -1,9 +1,9 @@
 package io.skep.registry;
 
 import io.skep.common.EngineException;
-import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
 import io.skep.store.ClusterState;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.RegistryImage;
 import java.io.IOException;
 import java.io.InputStream;

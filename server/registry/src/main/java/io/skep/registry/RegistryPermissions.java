@@ -1,9 +1,9 @@
 package io.skep.registry;
 
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.model.DisplayFormat;
 import io.skep.image.RegistryStore;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;

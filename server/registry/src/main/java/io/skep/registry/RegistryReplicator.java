@@ -1,11 +1,11 @@
 package io.skep.registry;
 
-import io.skep.control.access.RegistryNames;
 import io.skep.control.model.CommandException;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.ObjectTable;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.RegistryImage;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.skep.registry;
 
-import io.skep.control.access.RegistryNames;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.Command;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;

@@ -2,11 +2,14 @@ package io.skep.architecture;
 
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.architecture.ClassGraph.MainClass;
 import io.skep.architecture.ClassGraph.Reference;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +60,28 @@ class PackageOrderTest {
         assertThat(List.of("server/config", "server/daemon", "server/api", "runtime/engine", "runtime/containerd"))
                 .filteredOn(module -> reaches(uses, "client/cli", module, new HashSet<>()))
                 .containsExactly("server/config");
+    }
+
+    /** The client archive lacks these modules. Maven cannot check raft, on which the store depends. */
+    @Test
+    void theClientUsesNoClassOfTheControlPlaneOrTheNetwork() {
+        Map<MainClass, List<MainClass>> uses =
+                GRAPH.references().stream().collect(groupingBy(Reference::from, mapping(Reference::to, toList())));
+        Set<MainClass> reached = new HashSet<>();
+        Deque<MainClass> pending = new ArrayDeque<>(GRAPH.types().stream()
+                .filter(type -> group(type).equals("client"))
+                .toList());
+        while (!pending.isEmpty()) {
+            MainClass type = pending.pop();
+            if (reached.add(type)) {
+                pending.addAll(uses.getOrDefault(type, List.of()));
+            }
+        }
+
+        assertThat(reached.stream().map(MainClass::module).distinct())
+                .contains("cluster/store")
+                .doesNotContain(
+                        "cluster/raft", "cluster/control", "runtime/gossip", "runtime/network", "server/backup");
     }
 
     @Test

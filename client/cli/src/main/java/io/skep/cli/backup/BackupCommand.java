@@ -1,7 +1,7 @@
 package io.skep.cli.backup;
 
-import io.skep.backup.state.BackupContents;
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.BackupContents;
+import io.skep.backup.file.StateBackup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;

@@ -1,19 +1,19 @@
 package io.skep.cli.backup;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgePassphrase;
-import io.skep.backup.age.AgePrivateKey;
-import io.skep.backup.age.AgePublicKey;
-import io.skep.backup.age.AgeRecipient;
-import io.skep.backup.state.BackupContents;
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.BackupContents;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.file.age.AgePrivateKey;
+import io.skep.backup.file.age.AgePublicKey;
+import io.skep.backup.file.age.AgeRecipient;
 import io.skep.certs.CredentialException;
 import io.skep.certs.PrivateFiles;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.control.model.StackFileTree;
 import io.skep.http.ApiRequest;
+import io.skep.store.view.StackFileTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package io.skep.cli.backup;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgeIdentity;
-import io.skep.backup.age.AgePassphrase;
-import io.skep.backup.age.AgePrivateKey;
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgeIdentity;
+import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.CredentialException;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;

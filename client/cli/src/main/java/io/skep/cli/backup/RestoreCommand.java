@@ -1,9 +1,9 @@
 package io.skep.cli.backup;
 
 import io.netty.handler.codec.http.QueryStringEncoder;
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgePassphrase;
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
@@ -13,8 +13,8 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.registry.RegistryRestoreCommand;
 import io.skep.common.JsonView;
-import io.skep.control.model.StackFileTree;
 import io.skep.http.ApiRequest;
+import io.skep.store.view.StackFileTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.skep.cli.cluster;
 
-import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.adopt.AdoptionFinding;
 import io.skep.provision.apply.ProvisionProgress;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.skep.cli.doctor;
 
-import io.skep.network.probe.FirewallAdvice.Port;
+import io.skep.common.network.FirewallAdvice.Port;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

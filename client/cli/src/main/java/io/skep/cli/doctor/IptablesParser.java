@@ -3,7 +3,7 @@ package io.skep.cli.doctor;
 import io.skep.cli.doctor.InputChain.Match;
 import io.skep.cli.doctor.InputChain.Rule;
 import io.skep.cli.doctor.InputChain.Verdict;
-import io.skep.network.probe.FirewallAdvice.Port;
+import io.skep.common.network.FirewallAdvice.Port;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.skep.provision.adopt;
 
-import io.skep.backup.adopt.AdoptionFinding;
-import io.skep.backup.adopt.AdoptionStage;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionFinding;
+import io.skep.common.adopt.AdoptionStage;
 import io.skep.http.ApiClient;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.host.HostFacts;

@@ -1,7 +1,7 @@
 package io.skep.provision.adopt;
 
-import io.skep.backup.adopt.AdoptionFinding;
-import io.skep.backup.adopt.AdoptionFinding.Severity;
+import io.skep.common.adopt.AdoptionFinding;
+import io.skep.common.adopt.AdoptionFinding.Severity;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ProvisionProgress;

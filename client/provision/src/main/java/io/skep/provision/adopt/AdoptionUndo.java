@@ -1,6 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.backup.adopt.AdoptionStage;
+import io.skep.common.adopt.AdoptionStage;
 import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.Phase;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.skep.provision.apply;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgePrivateKey;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.TextDecoder;
 import io.skep.http.ApiRequest;

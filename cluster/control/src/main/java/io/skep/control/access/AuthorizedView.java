@@ -5,6 +5,7 @@ import io.skep.common.CredentialMask;
 import io.skep.control.model.DumpFailure;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;

@@ -5,6 +5,7 @@ import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;

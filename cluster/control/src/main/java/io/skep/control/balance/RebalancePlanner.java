@@ -1,11 +1,11 @@
 package io.skep.control.balance;
 
 import io.skep.control.balance.RebalancePlan.PlannedMove;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.PlacementModel;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;

@@ -2,7 +2,6 @@ package io.skep.control.balance;
 
 import io.skep.common.HumanDuration;
 import io.skep.control.balance.RebalancePlan.PlannedMove;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -18,6 +17,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Handover;
 import io.skep.wire.Node;

@@ -2,7 +2,6 @@ package io.skep.control.bind;
 
 import io.skep.common.MountLabels;
 import io.skep.control.model.Constraints;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumeObstacle.Choice;
@@ -10,6 +9,7 @@ import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BindSource;
 import io.skep.wire.BindSource.Presence;
 import io.skep.wire.Node;

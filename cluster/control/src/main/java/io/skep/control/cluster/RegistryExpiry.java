@@ -1,11 +1,11 @@
 package io.skep.control.cluster;
 
-import io.skep.control.access.RegistryNames;
 import io.skep.control.model.Loop;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 package io.skep.control.command;
 
 import io.skep.common.ReferenceGrammar;
-import io.skep.control.access.RegistryNames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -9,6 +8,7 @@ import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.PortConfig;

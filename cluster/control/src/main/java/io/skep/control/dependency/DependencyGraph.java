@@ -1,9 +1,9 @@
 package io.skep.control.dependency;
 
 import io.skep.control.model.CommandException;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.InvalidLabel;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobSchedule;
-import io.skep.control.model.DisplayFormat;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.JobRun;
 import io.skep.wire.Service;
 import java.time.Duration;

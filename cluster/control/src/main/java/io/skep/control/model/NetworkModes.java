@@ -1,6 +1,7 @@
 package io.skep.control.model;
 
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;

@@ -1,7 +1,6 @@
 package io.skep.control.rotation;
 
 import io.skep.common.HumanDuration;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
@@ -9,6 +8,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Rotation;
 import io.skep.wire.Service;
 import io.skep.wire.Task;

@@ -2,10 +2,10 @@ package io.skep.control.rotation;
 
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.InvalidLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Annotations;
 import io.skep.wire.ServiceSpec;
 import java.util.List;

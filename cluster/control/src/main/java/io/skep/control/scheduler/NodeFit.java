@@ -2,11 +2,11 @@ package io.skep.control.scheduler;
 
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
 import io.skep.wire.Service;

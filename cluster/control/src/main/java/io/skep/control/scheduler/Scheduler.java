@@ -2,7 +2,6 @@ package io.skep.control.scheduler;
 
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
@@ -15,6 +14,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
 import io.skep.wire.PortConfig;

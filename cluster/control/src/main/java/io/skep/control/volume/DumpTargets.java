@@ -1,8 +1,8 @@
 package io.skep.control.volume;
 
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Service;

@@ -1,10 +1,10 @@
 package io.skep.control.volume;
 
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.RestoredGenerations;
 import io.skep.wire.StaleCopy;

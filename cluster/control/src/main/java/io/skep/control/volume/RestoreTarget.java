@@ -1,8 +1,8 @@
 package io.skep.control.volume;
 
 import io.skep.control.model.Constraints;
-import io.skep.control.model.DisplayFormat;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.VolumeRecord;

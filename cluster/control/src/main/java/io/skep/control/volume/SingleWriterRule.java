@@ -1,12 +1,12 @@
 package io.skep.control.volume;
 
 import io.skep.common.VolumeWriters;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;

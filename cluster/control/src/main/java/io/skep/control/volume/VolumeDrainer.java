@@ -1,6 +1,5 @@
 package io.skep.control.volume;
 
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
@@ -10,6 +9,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeMove;

@@ -1,7 +1,6 @@
 package io.skep.control.volume;
 
 import io.skep.common.ShellWords;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
@@ -10,6 +9,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
@@ -12,6 +11,7 @@ import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
 import io.skep.wire.GlobalService;
 import io.skep.wire.Mount;

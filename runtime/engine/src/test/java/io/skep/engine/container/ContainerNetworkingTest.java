@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.EngineException;
+import io.skep.common.network.NetworkSettings;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
@@ -17,7 +18,6 @@ import io.skep.engine.runtime.Runtimes;
 import io.skep.linux.AtomicFiles;
 import io.skep.network.LocalNetworking;
 import io.skep.network.NetworkFiles;
-import io.skep.network.NetworkSettings;
 import io.skep.network.Networks;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package io.skep.api.backup;
 
+import io.skep.backup.file.StateBackup;
 import io.skep.backup.run.BackupCluster;
-import io.skep.backup.state.StateBackup;
-import io.skep.control.model.StackFileTree;
 import io.skep.engine.Engine;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RegistryLayout;
 import io.skep.store.ClusterState;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.Command;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.common.files.ShippedFiles;
-import io.skep.control.model.StackFileTree;
+import io.skep.store.view.StackFileTree;
 import java.io.InputStream;
 import java.io.OutputStream;
 

@@ -2,11 +2,11 @@ package io.skep.api.volume;
 
 import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.volume.Volumes;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeRecord;

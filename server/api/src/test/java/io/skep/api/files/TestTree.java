@@ -9,7 +9,7 @@ import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTreeWriter;
 import io.skep.common.files.ShippedFiles;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.model.StackFileTree;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;
 import io.skep.wire.ConfigSpec;

@@ -1,17 +1,18 @@
 package io.skep.backup.adopt;
 
-import static io.skep.backup.adopt.AdoptionFinding.blocker;
-import static io.skep.backup.adopt.AdoptionFinding.warning;
+import static io.skep.common.adopt.AdoptionFinding.blocker;
+import static io.skep.common.adopt.AdoptionFinding.warning;
 
 import com.google.protobuf.Message;
-import io.skep.backup.state.BackupContents;
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.BackupContents;
+import io.skep.backup.file.StateBackup;
 import io.skep.certs.CredentialException;
+import io.skep.common.adopt.AdoptionFinding;
 import io.skep.control.allocator.NetworkAllocator;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Mount;
 import io.skep.wire.Network;

@@ -2,7 +2,6 @@ package io.skep.backup.mount;
 
 import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupLabels;
@@ -10,6 +9,7 @@ import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.Service;

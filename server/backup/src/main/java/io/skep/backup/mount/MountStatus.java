@@ -1,7 +1,7 @@
 package io.skep.backup.mount;
 
 import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.model.DisplayFormat;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.skep.backup.run;
 
-import io.skep.backup.state.StateBackup;
-import io.skep.control.model.StackFileTree;
+import io.skep.backup.file.StateBackup;
 import io.skep.store.ClusterState;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,20 +1,20 @@
 package io.skep.backup.run;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgePassphrase;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
-import io.skep.backup.state.StateBackup;
 import io.skep.certs.PrivateFiles;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.StackFileTree;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.linux.AtomicFiles;
 import io.skep.store.ClusterState;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;

@@ -1,11 +1,11 @@
 package io.skep.backup.run;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgePassphrase;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticException;
 import io.skep.backup.restic.ResticSnapshot;
-import io.skep.backup.state.StateBackup;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackupOutcome;

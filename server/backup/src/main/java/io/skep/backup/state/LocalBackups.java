@@ -1,10 +1,11 @@
 package io.skep.backup.state;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgeIdentity;
-import io.skep.backup.age.AgePassphrase;
-import io.skep.backup.age.AgePrivateKey;
-import io.skep.backup.age.AgeRecipient;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgeIdentity;
+import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.file.age.AgePrivateKey;
+import io.skep.backup.file.age.AgeRecipient;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.PrivateFiles.Readers;
 import io.skep.certs.swarm.UnlockKey;

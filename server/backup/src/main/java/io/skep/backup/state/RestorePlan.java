@@ -1,11 +1,13 @@
 package io.skep.backup.state;
 
-import io.skep.backup.state.BackupContents.Item;
+import io.skep.backup.file.BackupContents;
+import io.skep.backup.file.BackupContents.Item;
+import io.skep.backup.file.StateBackup;
 import io.skep.common.HumanDuration;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Task;

@@ -1,5 +1,6 @@
 package io.skep.backup.state;
 
+import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.RestoredVolumes;

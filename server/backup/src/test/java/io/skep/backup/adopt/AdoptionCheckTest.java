@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import io.skep.common.adopt.AdoptionFinding;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;

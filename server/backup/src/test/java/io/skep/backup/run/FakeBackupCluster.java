@@ -1,11 +1,11 @@
 package io.skep.backup.run;
 
-import io.skep.backup.state.StateBackup;
+import io.skep.backup.file.StateBackup;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.StackFileTree;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.Cluster;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;

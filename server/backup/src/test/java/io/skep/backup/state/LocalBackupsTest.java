@@ -4,10 +4,11 @@ import static io.skep.backup.state.BackupFixtures.NOW;
 import static io.skep.backup.state.BackupFixtures.STATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.backup.age.AgeFile;
-import io.skep.backup.age.AgeIdentity;
-import io.skep.backup.age.AgePassphrase;
-import io.skep.backup.age.AgePrivateKey;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgeIdentity;
+import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.store.StateExport;
 import java.io.IOException;

@@ -6,6 +6,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.backup.file.BackupContents;
+import io.skep.backup.file.StateBackup;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.FeatureGate;
 import io.skep.store.ClusterState;

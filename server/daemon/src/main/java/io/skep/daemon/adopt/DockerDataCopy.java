@@ -1,10 +1,10 @@
 package io.skep.daemon.adopt;
 
 import io.skep.api.json.RecordJson;
-import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionFinding;
 import io.skep.engine.Engine;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.CreateVolume;

@@ -1,12 +1,12 @@
 package io.skep.daemon.adopt;
 
-import static io.skep.backup.adopt.AdoptionFinding.blocker;
-import static io.skep.backup.adopt.AdoptionFinding.note;
-import static io.skep.backup.adopt.AdoptionFinding.warning;
+import static io.skep.common.adopt.AdoptionFinding.blocker;
+import static io.skep.common.adopt.AdoptionFinding.note;
+import static io.skep.common.adopt.AdoptionFinding.warning;
 
-import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionFinding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.skep.daemon.adopt;
 
-import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionFinding;
 import io.skep.config.Configuration;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;

@@ -2,8 +2,6 @@ package io.skep.daemon.adopt;
 
 import io.skep.backup.adopt.AdoptedCluster;
 import io.skep.backup.adopt.AdoptionCheck;
-import io.skep.backup.adopt.AdoptionFinding;
-import io.skep.backup.adopt.AdoptionStage;
 import io.skep.backup.adopt.DockerCredentials;
 import io.skep.backup.adopt.DockerSwarm;
 import io.skep.certs.CredentialException;
@@ -12,6 +10,8 @@ import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.EngineException;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionFinding;
+import io.skep.common.adopt.AdoptionStage;
 import io.skep.config.Configuration;
 import io.skep.engine.Engine;
 import io.skep.engine.log.LogDrivers;

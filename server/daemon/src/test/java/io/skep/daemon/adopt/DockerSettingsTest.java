@@ -2,8 +2,8 @@ package io.skep.daemon.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.backup.adopt.AdoptionFinding;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionFinding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

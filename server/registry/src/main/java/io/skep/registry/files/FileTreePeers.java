@@ -1,12 +1,12 @@
 package io.skep.registry.files;
 
 import io.skep.control.model.CommandException;
-import io.skep.control.model.DisplayFormat;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeRole;

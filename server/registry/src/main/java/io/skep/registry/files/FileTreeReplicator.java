@@ -1,10 +1,10 @@
 package io.skep.registry.files;
 
 import io.skep.control.model.CommandException;
-import io.skep.control.model.StackFileTree;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.ObjectTable;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.Config;
 import io.skep.wire.Service;
 import java.io.IOException;

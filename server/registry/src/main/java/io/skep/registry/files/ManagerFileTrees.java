@@ -2,10 +2,10 @@ package io.skep.registry.files;
 
 import io.skep.common.files.FileTree;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.StackFileTree;
 import io.skep.manager.ClusterAccess;
 import io.skep.registry.files.FileTreeStore.InvalidContentException;
 import io.skep.store.ClusterState;
+import io.skep.store.view.StackFileTree;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package io.skep.backup.age;
+package io.skep.backup.file.age;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;

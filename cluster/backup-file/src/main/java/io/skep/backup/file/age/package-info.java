@@ -1,5 +1,5 @@
 /** The age file encryption format, version 1, with X25519 keys and passphrases. */
 @NullMarked
-package io.skep.backup.age;
+package io.skep.backup.file.age;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.skep.backup.adopt;
+package io.skep.common.adopt;
 
 import java.io.IOException;
 import java.util.Locale;

@@ -1,4 +1,4 @@
-package io.skep.control.access;
+package io.skep.store.view;
 
 /** Builds and splits image names in the cluster registry: {@code shop/web:1}, {@code shop/web@sha256:…}. */
 public final class RegistryNames {

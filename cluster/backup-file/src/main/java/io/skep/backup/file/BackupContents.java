@@ -1,10 +1,10 @@
-package io.skep.backup.state;
+package io.skep.backup.file;
 
 import com.google.protobuf.Message;
-import io.skep.control.access.RegistryNames;
-import io.skep.control.model.DisplayFormat;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
+import io.skep.store.view.RegistryNames;
 import io.skep.wire.Cluster;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.skep.network.probe;
+package io.skep.common.network;
 
 import java.util.List;
 import java.util.stream.Collectors;
@@ -31,7 +31,7 @@ public final class FirewallAdvice {
     }
 
     /** Returns the commands that allow forwarding from links. */
-    static List<String> allowForwarding(List<String> links) {
+    public static List<String> allowForwarding(List<String> links) {
         return List.of(
                 links.stream().map(link -> "ufw route allow in on " + link).collect(Collectors.joining(" && ")),
                 links.stream()

@@ -1,4 +1,4 @@
-package io.skep.network;
+package io.skep.common.network;
 
 import io.skep.common.Subnet;
 import java.util.List;
@@ -69,14 +69,14 @@ public record NetworkSettings(
         /** The bridge name that disables the default bridge network. */
         public static final String DISABLED = "none";
 
-        static final DefaultBridge DEFAULT =
+        public static final DefaultBridge DEFAULT =
                 new DefaultBridge("", Addresses.DEFAULT, Optional.empty(), 0, true, true, "");
 
-        boolean isEnabled() {
+        public boolean isEnabled() {
             return !link.equals(DISABLED);
         }
 
-        boolean isUserManaged() {
+        public boolean isUserManaged() {
             return isEnabled() && !link.isEmpty();
         }
     }

@@ -1,14 +1,14 @@
-package io.skep.backup.state;
+package io.skep.backup.file;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.ByteSizes;
 import io.skep.common.Times;
-import io.skep.control.model.DisplayFormat;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.StateExport;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BackupHeader;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;

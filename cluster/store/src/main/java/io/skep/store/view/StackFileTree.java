@@ -1,4 +1,4 @@
-package io.skep.control.model;
+package io.skep.store.view;
 
 import io.skep.common.files.ShippedFiles;
 import io.skep.store.ClusterState;

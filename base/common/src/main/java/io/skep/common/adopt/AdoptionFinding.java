@@ -1,4 +1,4 @@
-package io.skep.backup.adopt;
+package io.skep.common.adopt;
 
 import io.skep.common.ControlCharacters;
 import java.util.Locale;

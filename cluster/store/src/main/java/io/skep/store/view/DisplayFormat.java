@@ -1,4 +1,4 @@
-package io.skep.control.model;
+package io.skep.store.view;
 
 import io.skep.wire.Node;
 import io.skep.wire.Service;

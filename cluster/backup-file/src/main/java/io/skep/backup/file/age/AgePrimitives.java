@@ -1,4 +1,4 @@
-package io.skep.backup.age;
+package io.skep.backup.file.age;
 
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

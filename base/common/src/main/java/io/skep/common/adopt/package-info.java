@@ -1,0 +1,5 @@
+/** The progress and findings that a host reports to the client during an adoption. */
+@NullMarked
+package io.skep.common.adopt;
+
+import org.jspecify.annotations.NullMarked;

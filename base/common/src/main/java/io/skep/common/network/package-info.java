@@ -1,0 +1,5 @@
+/** Network settings and firewall advice, which the daemon and the client share. */
+@NullMarked
+package io.skep.common.network;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** The format of a backup of the cluster state. */
+@NullMarked
+package io.skep.backup.file;
+
+import org.jspecify.annotations.NullMarked;

@@ -43,8 +43,8 @@ public record CommandContext(
     /** Returns this context with streams that escape control characters. */
     public CommandContext escaping() {
         return new CommandContext(
-                new PrintWriter(new EscapingWriter(out), true),
-                new PrintWriter(new EscapingWriter(err), true),
+                new PrintWriter(new EscapingWriter(out, System.lineSeparator()), true),
+                new PrintWriter(new EscapingWriter(err, System.lineSeparator()), true),
                 environment,
                 clock,
                 secrets);

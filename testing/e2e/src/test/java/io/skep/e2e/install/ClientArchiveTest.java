@@ -65,6 +65,23 @@ class ClientArchiveTest {
     }
 
     @Test
+    void endsLinesWithTheSeparatorOfWindows() {
+        Shell.Result result = asNobody("""
+                printf '%s' '"-Dline.separator=\\r\\n"' >windows
+                SKEP_JAVA_OPTIONS=@windows skep up
+                """);
+
+        assertThat(result.err()).endsWith("install the Skep package on Linux\r\n");
+    }
+
+    @Test
+    void containsNoModuleOfTheControlPlaneOrTheNetwork() {
+        assertThat(asNobody("ls 'my tools/skep-client/lib'").lines())
+                .anyMatch(jar -> jar.startsWith("cli-"))
+                .noneMatch(jar -> jar.matches("(raft|control|gossip|network|backup)-\\d.*"));
+    }
+
+    @Test
     void skipsAJavaThatIsTooOld() {
         assertThat(asNobody("""
                 mkdir -p old/bin

@@ -1,5 +1,6 @@
 package io.skep.provision.inventory;
 
+import io.skep.common.DurationText;
 import io.skep.common.Subnet;
 import io.skep.config.DaemonJsonCheck;
 import io.skep.http.JsonText;
@@ -15,7 +16,6 @@ import io.skep.yaml.YamlValue.Member;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.LocalTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public final class InventoryReader {
 
     static Inventory parse(YamlValue document) throws YamlException {
         Mapping top = document.asMapping("the file");
-        top.allowOnly(List.of("name", "hosts", "daemon", "lan-domain", "volume-policy", "backup", "storage"));
+        top.allowOnly(List.of("name", "user", "hosts", "daemon", "lan-domain", "volume-policy", "backup", "storage"));
         String name = top.require("name").asText("name");
         String nameError = nameError(name);
         if (nameError != null) {
@@ -75,7 +75,7 @@ public final class InventoryReader {
             daemon.put("lan-domain", text);
         }
         YamlValue backup = top.get("backup");
-        List<InventoryHost> hosts = hosts(top.require("hosts"));
+        List<InventoryHost> hosts = hosts(top.require("hosts"), defaultUser(top.get("user")));
         StorageSection storage = null;
         if (top.get("storage") != null) {
             storage = StorageSection.parse(top.require("storage").asMapping("storage"), hosts);
@@ -94,7 +94,20 @@ public final class InventoryReader {
                 storage);
     }
 
-    private static List<InventoryHost> hosts(YamlValue value) throws YamlException {
+    private static String defaultUser(@Nullable YamlValue value) throws YamlException {
+        if (value == null) {
+            return "";
+        }
+        String user = value.asText("user");
+        try {
+            SshTarget.checkUser(user);
+        } catch (IllegalArgumentException e) {
+            throw value.position().error(String.valueOf(e.getMessage()));
+        }
+        return user;
+    }
+
+    private static List<InventoryHost> hosts(YamlValue value, String defaultUser) throws YamlException {
         List<YamlValue> items = value.asList("hosts");
         if (items.size() > HOSTS_MAX) {
             throw value.position().error("the file exceeds the limit of " + HOSTS_MAX + " hosts");
@@ -105,7 +118,8 @@ public final class InventoryReader {
             InventoryHost host = host(
                     item instanceof YamlValue.Scalar
                             ? new Mapping(item.position(), Map.of("address", new Member(item.position(), item)))
-                            : item.asMapping("a host"));
+                            : item.asMapping("a host"),
+                    defaultUser);
             YamlPosition first = seen.put(host.name().toLowerCase(Locale.ROOT), item.position());
             if (first != null) {
                 throw item.position().error("duplicate host " + host.name() + "; it is also on line " + first.line());
@@ -118,7 +132,7 @@ public final class InventoryReader {
         return List.copyOf(hosts);
     }
 
-    private static InventoryHost host(Mapping host) throws YamlException {
+    private static InventoryHost host(Mapping host, String defaultUser) throws YamlException {
         host.allowOnly(List.of("address", "user", "role", "engine", "advertise", "labels", "daemon"));
         YamlValue source = host.require("address");
         SshTarget target;
@@ -131,6 +145,8 @@ public final class InventoryReader {
                     throw source.position().error("the address names a user too; remove one of them");
                 }
                 target = new SshTarget(target.host(), source.asText("user"), target.port());
+            } else if (target.user().isEmpty()) {
+                target = new SshTarget(target.host(), defaultUser, target.port());
             }
         } catch (IllegalArgumentException e) {
             throw source.position().error(String.valueOf(e.getMessage()));
@@ -262,13 +278,13 @@ public final class InventoryReader {
         YamlValue every = backup.get("every");
         if (every != null) {
             String text = every.asText("every");
-            if (!text.matches("0|(?=.)(\\d{1,3}h)?(\\d{1,4}m)?")) {
+            if (!text.matches("0|(?=.)(\\d{1,3}d)?(\\d{1,3}h)?(\\d{1,4}m)?")) {
                 throw every.position()
-                        .error("invalid every \"" + text + "\": expected a duration such as 24h or 30m, or 0");
+                        .error("invalid every \"" + text + "\": expected a duration such as 1d, 12h or 30m, or 0");
             }
             schedule.put(
                     "IntervalSeconds",
-                    text.equals("0") ? 0 : Duration.parse("PT" + text).toSeconds());
+                    text.equals("0") ? 0 : DurationText.parse(text).toSeconds());
         }
         YamlValue start = backup.get("start");
         if (start != null) {

@@ -13,17 +13,16 @@ import java.util.regex.Pattern;
 public record SshTarget(String host, String user, int port) {
     private static final Pattern HOST =
             Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,252}|(?=.*:.*:)[0-9A-Fa-f:.]{2,45}");
-    private static final Pattern USER = Pattern.compile("|[A-Za-z0-9_][A-Za-z0-9._@-]{0,127}");
+
+    /** A space or backslash must precede a letter, digit or underscore, so it starts no option and escapes no quote. */
+    private static final Pattern USER = Pattern.compile("|\\w([\\w.@-]|[ \\\\](?=\\w)){0,127}");
 
     public SshTarget {
         if (!HOST.matcher(host).matches()) {
             throw new IllegalArgumentException(
                     "invalid address \"" + host + "\": expected a host name, an IP address or an ssh alias");
         }
-        if (!USER.matcher(user).matches()) {
-            throw new IllegalArgumentException(
-                    "invalid user \"" + user + "\": expected letters, digits, dots, hyphens and underscores");
-        }
+        checkUser(user);
         if (port < 0 || port > 65_535) {
             throw new IllegalArgumentException("invalid port " + port + ": expected 1 to 65535");
         }
@@ -43,6 +42,19 @@ public record SshTarget(String host, String user, int port) {
             host = host.substring(0, host.lastIndexOf(':'));
         }
         return new SshTarget(host.replaceFirst("^\\[(.*)]$", "$1"), text.substring(0, Math.max(at, 0)), port);
+    }
+
+    /**
+     * Validates a user name.
+     *
+     * @throws IllegalArgumentException with a message for the user
+     */
+    public static void checkUser(String user) {
+        if (!USER.matcher(user).matches()) {
+            throw new IllegalArgumentException(
+                    "invalid user \"" + user + "\": expected letters, digits, dots, hyphens and underscores,"
+                            + " with single spaces or backslashes between words");
+        }
     }
 
     /** Returns the host, with its port if it has one. */

@@ -10,6 +10,7 @@ import io.skep.yaml.YamlReader;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The accepted spellings of values in {@code cluster.yaml}, and the exact errors for others. */
 final class InventoryValuesTest {
@@ -54,6 +55,9 @@ final class InventoryValuesTest {
             every: 0            | IntervalSeconds | 0
             every: 30m          | IntervalSeconds | 1800
             every: 24h          | IntervalSeconds | 86400
+            every: 1d           | IntervalSeconds | 86400
+            every: 7d           | IntervalSeconds | 604800
+            every: 1d12h30m     | IntervalSeconds | 131400
             start: '23:59'      | OffsetSeconds   | 86340
             keep-daily: 0       | KeepDaily       | 0
             keep-weekly: 4      | KeepWeekly      | 4
@@ -90,6 +94,32 @@ final class InventoryValuesTest {
             """)
     void rejectsASetting(String line, String message) {
         assertThatThrownBy(() -> read("elm", line)).hasMessage("cluster.yaml:5: " + message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            CORP\\ann@elm                 | ``                   | CORP\\ann
+            Ann Lee@elm:22                | ``                   | Ann Lee
+            {address: elm, user: Ann Lee} | user: pi             | Ann Lee
+            ann@elm                       | user: pi             | ann
+            {address: elm, user: ''}      | user: pi             | ``
+            elm                           | user: pi             | pi
+            elm                           | user: CORP\\nina Lee | CORP\\nina Lee
+            """)
+    void readsAndWritesUsers(String entry, String topLevel, String user) throws YamlException {
+        Inventory inventory = read(entry, topLevel);
+        byte[] written = InventoryWriter.write("lab", inventory.hosts()).getBytes(UTF_8);
+
+        assertThat(inventory.hosts().getLast().target().user()).isEqualTo(user);
+        assertThat(InventoryReader.parse(YamlReader.parse("cluster.yaml", written)))
+                .isEqualTo(inventory);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-ann", "ann -v", "ann\\", "a\\\\b", " ann", "ann ", "a\"b", "a''b", "a;b", "a$b", "a%h"})
+    void rejectsAUserThatIsNotPlainText(String user) {
+        assertThatThrownBy(() -> read("elm", "user: '" + user + "'"))
+                .hasMessageStartingWith("cluster.yaml:5: invalid user");
     }
 
     private static Inventory read(String secondHost, String lastLine) throws YamlException {

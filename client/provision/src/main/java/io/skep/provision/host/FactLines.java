@@ -4,6 +4,7 @@ import io.skep.certs.TextDecoder;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
+import io.skep.provision.ssh.CanonicalAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -86,7 +87,7 @@ final class FactLines {
                     has("systemd"),
                     has("apt"),
                     Duration.ofSeconds(Long.parseLong(text("time")) - now.getEpochSecond()),
-                    word(text("ssh"), 2),
+                    CanonicalAddress.of(word(text("ssh"), 2)),
                     subnets("address"),
                     subnets("route"),
                     listeners,
@@ -94,8 +95,8 @@ final class FactLines {
                     all("missing-package"),
                     text("firewall"),
                     all("rule").stream()
-                            .map(rule ->
-                                    new FirewallRule(word(rule, 0), Integer.parseInt(word(rule, 1)), word(rule, 2)))
+                            .map(rule -> new FirewallRule(
+                                    CanonicalAddress.of(word(rule, 0)), Integer.parseInt(word(rule, 1)), word(rule, 2)))
                             .collect(Collectors.toSet()),
                     Set.copyOf(all("running")));
         } catch (IllegalArgumentException e) {

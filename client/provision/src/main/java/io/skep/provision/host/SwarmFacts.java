@@ -2,6 +2,7 @@ package io.skep.provision.host;
 
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
+import io.skep.provision.ssh.CanonicalAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record SwarmFacts(
         String state, String nodeId, String address, boolean manager, String clusterId, List<String> managers) {
+    public SwarmFacts {
+        address = CanonicalAddress.of(address);
+        managers = managers.stream().map(CanonicalAddress::of).toList();
+    }
+
     /** Returns null for a daemon that does not respond, which is then restarted like a stopped one. */
     static @Nullable SwarmFacts tryRead(ApiClient api) {
         try {

@@ -6,6 +6,7 @@ import io.skep.config.DaemonJsonCheck;
 import io.skep.http.JsonText;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
+import io.skep.provision.ssh.CanonicalAddress;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
@@ -120,7 +121,7 @@ public final class InventoryReader {
                             ? new Mapping(item.position(), Map.of("address", new Member(item.position(), item)))
                             : item.asMapping("a host"),
                     defaultUser);
-            YamlPosition first = seen.put(host.name().toLowerCase(Locale.ROOT), item.position());
+            YamlPosition first = seen.put(CanonicalAddress.of(host.name()).toLowerCase(Locale.ROOT), item.position());
             if (first != null) {
                 throw item.position().error("duplicate host " + host.name() + "; it is also on line " + first.line());
             }

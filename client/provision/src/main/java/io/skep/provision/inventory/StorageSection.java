@@ -1,5 +1,6 @@
 package io.skep.provision.inventory;
 
+import io.skep.provision.ssh.CanonicalAddress;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlValue.Mapping;
@@ -21,9 +22,10 @@ public record StorageSection(List<String> servers, String path, String brick) {
         List<String> servers = new ArrayList<>();
         for (YamlValue item : storage.require("hosts").asList("hosts")) {
             String text = item.asText("a storage host");
+            String address = CanonicalAddress.of(text.substring(text.lastIndexOf('@') + 1));
             String name = hosts.stream()
                     .map(InventoryHost::name)
-                    .filter(text.substring(text.lastIndexOf('@') + 1)::equalsIgnoreCase)
+                    .filter(listed -> CanonicalAddress.of(listed).equalsIgnoreCase(address))
                     .findFirst()
                     .orElseThrow(() -> item.position()
                             .error("unknown storage host \"" + text + "\": expected the address of one of the hosts"));

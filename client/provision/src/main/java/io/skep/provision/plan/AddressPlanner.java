@@ -7,6 +7,7 @@ import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.MachineFacts.LinkSubnet;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.ssh.CanonicalAddress;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,10 +28,16 @@ public final class AddressPlanner {
         if (!host.advertise().isEmpty()) {
             return host.advertise();
         }
-        if (machine.owns(host.target().host())) {
-            return host.target().host();
-        }
         SwarmFacts swarm = facts.swarm();
+        String listed = CanonicalAddress.of(host.target().host());
+        // Earlier versions joined a host over IPv4 if its IPv6 address was not in canonical form. It must not move.
+        boolean joinedOverIpv4 = !listed.equals(host.target().host())
+                && swarm != null
+                && facts.isMember()
+                && swarm.address().contains(".");
+        if (machine.owns(listed) && !joinedOverIpv4) {
+            return listed;
+        }
         // Skep follows address changes itself, so an advertised address that the host does not own must be a NAT
         // address.
         if (swarm != null
@@ -65,7 +72,7 @@ public final class AddressPlanner {
 
     /** Returns the address at which this computer reaches the API of a host. */
     static String endpoint(InventoryHost host, String advertised) {
-        String written = host.target().host();
+        String written = CanonicalAddress.of(host.target().host());
         return written.matches("\\d+(\\.\\d+){3}|.*:.*") ? written : advertised;
     }
 

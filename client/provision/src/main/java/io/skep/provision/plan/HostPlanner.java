@@ -8,6 +8,7 @@ import io.skep.provision.host.SkepPackage;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.ssh.CanonicalAddress;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -78,7 +79,7 @@ final class HostPlanner {
         List<String> names = Stream.of(
                         AddressPlanner.endpoint(host, address),
                         address,
-                        host.target().host())
+                        CanonicalAddress.of(host.target().host()))
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .filter(name ->
                         name.matches("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*|.*:.*")

@@ -122,6 +122,16 @@ final class InventoryValuesTest {
                 .hasMessageStartingWith("cluster.yaml:5: invalid user");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            fd00::2      | fd00:0:0:0:0:0:0:2
+            [fd00::2]:22 | [fd00::0002]:22
+            """)
+    void rejectsTwoFormsOfOneAddress(String first, String second) {
+        assertThatThrownBy(() -> read("'" + first + "'", "- '" + second + "'"))
+                .hasMessage("cluster.yaml:5: duplicate host " + second + "; it is also on line 4");
+    }
+
     private static Inventory read(String secondHost, String lastLine) throws YamlException {
         String file = "name: lab\nhosts:\n- {address: oak, role: manager}\n- " + secondHost + "\n" + lastLine;
         return InventoryReader.parse(YamlReader.parse("cluster.yaml", file.getBytes(UTF_8)));

@@ -181,7 +181,7 @@ public final class PlanScenario {
                         host.text("advertised"),
                         isManager(host),
                         "cluster",
-                        List.of())
+                        host.strings("managers"))
                 : null;
     }
 }

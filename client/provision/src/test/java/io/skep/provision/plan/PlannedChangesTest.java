@@ -148,6 +148,30 @@ final class PlannedChangesTest {
                         new FirewallRule(source, 0, "esp"));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            fd00::a        | fd00:0:0:0:0:0:0:a      | fd00::a      | [fd00::a]
+            fd00::a        | fd00:0:0:0:0:0:0:a%eth9 | fd00::a      | [fd00::a]
+            FD00:0000::00A | fd00::a                 | fd00::a      | [fd00::a]
+            oak            | fd00:0:0:0:0:0:0:a      | fd00::a      | [fd00::a, oak]
+            FD00::A        | 192.168.1.11            | 192.168.1.11 | [fd00::a, 192.168.1.11]
+            """)
+    void keepsAnAddressHoweverItIsWritten(String listed, String reported, String address, String names)
+            throws IOException {
+        String facts =
+                "node: unreachable, addresses: [eth0 192.168.1.11/24, 'eth0 fd00::a/64'], advertised: '%s', managers: ['%s']"
+                        .formatted(reported, AddressPlanner.withPort(reported, 2377));
+        HostPlan host = new PlanScenario(directory)
+                .host(listed, "role: manager", facts)
+                .plan("")
+                .hosts()
+                .getFirst();
+
+        assertThat(host.address()).isEqualTo(address);
+        assertThat(host.certificateNames()).hasToString(names);
+        assertThat(host.settings().changedKeys(host.facts().daemon())).isEmpty();
+    }
+
     private PlanScenario withLeader() throws IOException {
         return new PlanScenario(directory).host("oak", "role: manager", "node: leader");
     }

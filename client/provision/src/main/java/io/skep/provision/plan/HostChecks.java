@@ -32,7 +32,12 @@ final class HostChecks {
         HostChecks checks = new HostChecks(hosts);
         for (HostPlan host : hosts) {
             checks.checkMachine(host);
-            if (host.host().runsSkep()) {
+            if (host.facts().machine().windows() && !host.facts().daemon().isInstalled()) {
+                checks.add(
+                        host,
+                        "a Windows host needs Docker Engine as the service \"docker\", which Docker Desktop does not provide;"
+                                + " install Docker Engine, and list the host as a worker with \"engine: docker\"");
+            } else if (host.host().runsSkep()) {
                 checks.checkSkep(host);
             } else {
                 checks.checkDocker(host);
@@ -41,11 +46,15 @@ final class HostChecks {
             checks.checkSubnets(host, cluster);
         }
         checks.checkUnique(
-                "host name", host -> host.facts().machine().safeName(), "rename one: hostnamectl set-hostname NAME");
+                "host name",
+                host -> host.facts().machine().safeName(),
+                "rename one: hostnamectl set-hostname NAME",
+                "rename it in PowerShell: Rename-Computer -NewName NAME -Restart");
         checks.checkUnique(
                 "machine ID",
                 host -> host.facts().machine().machineId(),
-                "list each host once; on a cloned disk run: rm /etc/machine-id && systemd-machine-id-setup");
+                "list each host once; on a cloned disk run: rm /etc/machine-id && systemd-machine-id-setup",
+                "list each host once; give a cloned virtual machine a new BIOS UUID in its hypervisor");
         checks.checkUnique("address", HostPlan::address, "set \"advertise\" to the address that the other nodes reach");
         checks.checkUnique("node ID", host -> host.facts().nodeId(), "on the clone run: docker swarm leave --force");
         return checks.problems;
@@ -65,7 +74,8 @@ final class HostChecks {
                     host,
                     "its clock is " + machine.clockOffset().abs().toSeconds() + " s "
                             + (machine.clockOffset().isNegative() ? "behind" : "ahead of")
-                            + " this computer's (limit: 30 s); synchronize it: timedatectl set-ntp true");
+                            + " this computer's (limit: 30 s); synchronize it: "
+                            + (machine.windows() ? "w32tm /resync" : "timedatectl set-ntp true"));
         }
         if (host.address().isEmpty()) {
             add(host, "it has no network address; set \"advertise\"");
@@ -196,11 +206,16 @@ final class HostChecks {
     }
 
     private void checkUnique(String what, Function<HostPlan, String> property, String fix) {
+        checkUnique(what, property, fix, fix);
+    }
+
+    private void checkUnique(String what, Function<HostPlan, String> property, String linuxFix, String windowsFix) {
         Map<String, HostPlan> seen = new HashMap<>();
         for (HostPlan host : hosts) {
             String value = property.apply(host);
             HostPlan first = value.isEmpty() ? null : seen.putIfAbsent(value, host);
             if (first != null) {
+                String fix = host.facts().machine().windows() ? windowsFix : linuxFix;
                 add(host, "it has the same " + what + " as " + first.host().name() + " (" + value + "); " + fix);
             }
         }

@@ -46,7 +46,12 @@ final class HostChecksTest {
             ``             | addresses: [docker0 172.17.0.1/16]       | it has no network address; set "advertise"
             ``             | missingModules: [vxlan, veth]            | kernel 6.1.0 lacks the modules vxlan, veth; install them (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi)
             role: manager  | node: follower, state: locked            | the manager is locked; run docker swarm unlock there
-            ``             | windows: true                            | Skep does not run on Windows; set "engine: docker"
+            ``             | windows: true, build: 27.0.1             | Skep does not run on Windows; set "engine: docker"
+            ``             | windows: true                            | a Windows host needs Docker Engine as the service "docker", which Docker Desktop does not provide; install Docker Engine, and list the host as a worker with "engine: docker"
+            engine: docker | windows: true                            | a Windows host needs Docker Engine as the service "docker", which Docker Desktop does not provide; install Docker Engine, and list the host as a worker with "engine: docker"
+            engine: docker | windows: true, build: 27.0.1, clock: 31  | its clock is 31 s ahead of this computer's (limit: 30 s); synchronize it: w32tm /resync
+            engine: docker | windows: true, build: 27.0.1, hostname: OAK | it has the same host name as oak (oak); rename it in PowerShell: Rename-Computer -NewName NAME -Restart
+            engine: docker | windows: true, build: 27.0.1, machineId: id-oak | it has the same machine ID as oak (id-oak); list each host once; give a cloned virtual machine a new BIOS UUID in its hypervisor
             ``             | architecture: armv7l                     | unsupported architecture armv7l: Skep needs 64-bit x64 or ARM64; use "engine: docker"
             ``             | architecture: arm64                      | no Skep package for arm64 found; build it with "bin/package --deb --with-java --for arm64", and name it or its directory with --package
             ``             | kernel: 5.5.19                           | kernel 5.5.19 is too old: Skep needs 5.6 or newer

@@ -109,6 +109,10 @@ final class AdoptionHost {
             throw new IOException("there is no Skep package for "
                     + facts.machine().architecture() + "; build one with bin/package, and name it with --package");
         }
+        String problem = file.glibcProblem(facts.machine().glibc());
+        if (problem != null) {
+            throw new IOException(problem);
+        }
         skep.upload(file);
         uploaded = file;
         return findings(skep.shell()

@@ -84,6 +84,7 @@ final class FactLines {
                     text("os"),
                     architecture,
                     text("kernel"),
+                    text("glibc"),
                     has("systemd"),
                     has("apt"),
                     Duration.ofSeconds(Long.parseLong(text("time")) - now.getEpochSecond()),

@@ -11,6 +11,7 @@ import java.util.Set;
  * The observed state of a host, apart from its daemon.
  *
  * @param architecture {@code x64}, {@code arm64}, or what the host calls another one
+ * @param glibc the version of the GNU C library; empty if unknown
  * @param clockOffset how far the host's clock is ahead of this computer's
  * @param sshAddress the host's end of the ssh connection; empty if unknown
  * @param addresses with their prefix lengths
@@ -27,6 +28,7 @@ public record MachineFacts(
         String operatingSystem,
         String architecture,
         String kernel,
+        String glibc,
         boolean systemd,
         boolean apt,
         Duration clockOffset,

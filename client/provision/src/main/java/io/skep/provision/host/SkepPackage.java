@@ -6,6 +6,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
@@ -26,17 +27,27 @@ public final class SkepPackage {
     private static final Pattern PROGRAM =
             Pattern.compile("(?:\\./)?(?:usr/lib/skep/packed|skep/program)/([\\w.+~-]+)/.*");
 
+    private static final Pattern GLIBC_VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
+    private static final Pattern GLIBC_DEPENDENCY = Pattern.compile("(?m)^Depends:.*\\blibc6 \\(>= ([\\d.]+)");
+
+    private record Contents(String build, String glibc) {
+        static final Contents NONE = new Contents("", "");
+    }
+
     private final Path path;
     private final String format;
     private final String architecture;
     private final String build;
+    private final String glibc;
     private @Nullable String sha256;
 
-    public SkepPackage(Path path, String format, String architecture, String build) {
+    /** Describes a package. {@code glibc} is the oldest version that it runs with, or empty if unknown. */
+    public SkepPackage(Path path, String format, String architecture, String build, String glibc) {
         this.path = path;
         this.format = format;
         this.architecture = architecture;
         this.build = build;
+        this.glibc = glibc;
     }
 
     public Path path() {
@@ -58,6 +69,20 @@ public final class SkepPackage {
         return build;
     }
 
+    /** Returns why a host's glibc is too old for this package; null if it is not, or if either version is unknown. */
+    public @Nullable String glibcProblem(String installed) {
+        int version = versionNumber(installed);
+        return version > 0 && version < versionNumber(glibc)
+                ? "glibc " + installed + " is too old: " + path.getFileName() + " needs " + glibc
+                        + " or newer; upgrade the operating system, or name a package built for it with --package"
+                : null;
+    }
+
+    private static int versionNumber(String version) {
+        Matcher parts = GLIBC_VERSION.matcher(version);
+        return parts.lookingAt() ? Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2)) : 0;
+    }
+
     /** Reads a package, or all packages in a directory. */
     public static List<SkepPackage> find(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
@@ -76,35 +101,59 @@ public final class SkepPackage {
 
     private static SkepPackage read(Path file) throws IOException {
         Matcher name = FILE_NAME.matcher(String.valueOf(file.getFileName()));
-        String build = "";
+        Contents contents = Contents.NONE;
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
             try {
-                build = !name.matches() ? "" : name.group(2).equals("deb") ? buildOfDeb(in) : buildOfTar(in);
+                if (name.matches()) {
+                    contents = name.group(2).equals("deb")
+                            ? readDeb(in)
+                            : new Contents(firstBuild(decompress(name.group(), in)), "");
+                }
             } catch (IOException e) {
                 throw new IOException(file + " is damaged (" + e.getMessage() + "); build or copy it again", e);
             }
         }
-        if (build.isEmpty()) {
+        if (contents.build().isEmpty()) {
             throw new IOException(
                     file + " is not a Skep package with Java, such as skep-amd64.deb or skep-arm64.tar.gz");
         }
-        return new SkepPackage(file, name.group(2), name.group(1).equals("arm64") ? "arm64" : "x64", build);
+        return new SkepPackage(
+                file,
+                name.group(2),
+                name.group(1).equals("arm64") ? "arm64" : "x64",
+                contents.build(),
+                contents.glibc());
     }
 
-    private static String buildOfDeb(InputStream in) throws IOException {
+    private static Contents readDeb(InputStream in) throws IOException {
         ArArchiveInputStream members = new ArArchiveInputStream(in);
+        String glibc = "";
         for (var member = members.getNextEntry(); member != null; member = members.getNextEntry()) {
-            if (member.getName().startsWith("data.tar")) {
-                return member.getName().equals("data.tar")
-                        ? firstBuild(members)
-                        : buildOfTar(new BufferedInputStream(members));
+            if (member.getName().startsWith("control.tar")) {
+                glibc = requiredGlibc(decompress(member.getName(), members));
+            } else if (member.getName().startsWith("data.tar")) {
+                return new Contents(firstBuild(decompress(member.getName(), members)), glibc);
+            }
+        }
+        return Contents.NONE;
+    }
+
+    private static InputStream decompress(String name, InputStream in) throws IOException {
+        return name.endsWith(".tar")
+                ? in
+                : new CompressorStreamFactory().createCompressorInputStream(new BufferedInputStream(in));
+    }
+
+    private static String requiredGlibc(InputStream controlTar) throws IOException {
+        TarArchiveInputStream entries = new TarArchiveInputStream(controlTar);
+        for (var entry = entries.getNextEntry(); entry != null; entry = entries.getNextEntry()) {
+            if (entry.getName().matches("(\\./)?control")) {
+                Matcher dependency =
+                        GLIBC_DEPENDENCY.matcher(new String(entries.readNBytes(1 << 16), StandardCharsets.UTF_8));
+                return dependency.find() ? dependency.group(1) : "";
             }
         }
         return "";
-    }
-
-    private static String buildOfTar(InputStream compressed) throws IOException {
-        return firstBuild(new CompressorStreamFactory().createCompressorInputStream(compressed));
     }
 
     private static String firstBuild(InputStream tar) throws IOException {

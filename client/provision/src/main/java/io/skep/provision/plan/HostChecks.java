@@ -109,6 +109,12 @@ final class HostChecks {
                             + " found; build it with \"bin/package --deb --with-java --for " + machine.architecture()
                             + "\", and name it or its directory with --package");
         }
+        if (host.skepPackage() != null && (host.has(HostStep.INSTALL) || host.has(HostStep.UPGRADE))) {
+            String problem = host.skepPackage().glibcProblem(machine.glibc());
+            if (problem != null) {
+                add(host, problem);
+            }
+        }
         if (isBelow(machine.kernel(), 5, 6)) {
             add(host, "kernel " + machine.kernel() + " is too old: Skep needs 5.6 or newer");
         }

@@ -77,6 +77,7 @@ final class ClusterPlannerTest {
                             "Debian",
                             architecture,
                             kernel,
+                            "",
                             true,
                             true,
                             Duration.ofSeconds(clockSeconds),
@@ -115,7 +116,7 @@ final class ClusterPlannerTest {
                 facts.put(entry, host.facts());
             }
         }
-        List<SkepPackage> packages = List.of(new SkepPackage(Path.of("skep-amd64.deb"), "deb", "x64", BUILD));
+        List<SkepPackage> packages = List.of(new SkepPackage(Path.of("skep-amd64.deb"), "deb", "x64", BUILD, ""));
         return ClusterPlanner.plan(
                 inventory,
                 new Observation(facts, failed, cluster),

@@ -22,6 +22,9 @@ final class HostChecksTest {
             ``                                       | ``
             ``                                       | clock: 30
             ``                                       | clock: -30
+            ``                                       | glibc: '2.38'
+            ``                                       | glibc: '2.36', node: worker
+            engine: docker                           | glibc: '2.36', build: 27.0.1
             ``                                       | kernel: 5.6.0
             ``                                       | kernel: 5.10.0-rpi
             ``                                       | ports: {2377/tcp: nginx}
@@ -54,6 +57,8 @@ final class HostChecksTest {
             engine: docker | windows: true, build: 27.0.1, machineId: id-oak | it has the same machine ID as oak (id-oak); list each host once; give a cloned virtual machine a new BIOS UUID in its hypervisor
             ``             | architecture: armv7l                     | unsupported architecture armv7l: Skep needs 64-bit x64 or ARM64; use "engine: docker"
             ``             | architecture: arm64                      | no Skep package for arm64 found; build it with "bin/package --deb --with-java --for arm64", and name it or its directory with --package
+            ``             | glibc: '2.36'                            | glibc 2.36 is too old: skep.deb needs 2.38 or newer; upgrade the operating system, or name a package built for it with --package
+            ``             | glibc: '2.36', node: worker, build: earlier | glibc 2.36 is too old: skep.deb needs 2.38 or newer; upgrade the operating system, or name a package built for it with --package
             ``             | kernel: 5.5.19                           | kernel 5.5.19 is too old: Skep needs 5.6 or newer
             ``             | running: [docker]                        | Docker is running; set "engine: docker" to keep it, or run: systemctl disable --now docker.socket docker.service
             engine: docker | ``                                       | Docker Engine is not installed as a service; install it, or set "engine: skep"

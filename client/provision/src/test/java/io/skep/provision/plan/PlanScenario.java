@@ -98,7 +98,7 @@ public final class PlanScenario {
                         yaml("Location: /backups, KeepLast: 3"),
                         false);
         List<SkepPackage> packages = Stream.of("tar.gz", "deb")
-                .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", "current"))
+                .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", "current", "2.38"))
                 .toList();
         return ClusterPlanner.plan(
                 inventory,
@@ -141,6 +141,7 @@ public final class PlanScenario {
                 "Debian",
                 host.text("architecture"),
                 host.text("kernel"),
+                host.text("glibc"),
                 host.flag("systemd"),
                 host.flag("apt"),
                 Duration.ofSeconds(host.number("clock")),

@@ -34,7 +34,7 @@ public final class ClusterReset {
                         host -> reset(
                                 host, Objects.requireNonNull(observed.hosts().get(host)), observed))
                 .forEach(hosts::leaveOut);
-        if (hosts.failures().isEmpty()) {
+        if (hosts.failures().isEmpty() && !contexts.reachAnotherCluster(observed.clusterId())) {
             contexts.retain(Set.of());
         }
     }

@@ -22,11 +22,13 @@ public final class DockerContexts {
     private static final List<String> TLS_FILES = List.of("ca.pem", "cert.pem", "key.pem");
 
     private final Path store;
+    private final String cluster;
     private final String description;
 
     /** Creates the store of a cluster in the docker CLI's directory, usually {@code ~/.docker}. */
     public DockerContexts(Path dockerConfig, String cluster) {
         this.store = dockerConfig.resolve("contexts");
+        this.cluster = cluster;
         this.description = "Skep cluster " + cluster;
     }
 
@@ -55,6 +57,18 @@ public final class DockerContexts {
             }
         });
         return names;
+    }
+
+    /** Returns the endpoint of the context that has the cluster's name, or an empty string. */
+    String managerEndpoint() throws IOException {
+        JsonView context = all().get(cluster);
+        return context != null && isOwn(context) ? context.text("Endpoints", "docker", "Host") : "";
+    }
+
+    /** Returns whether the manager at {@link #managerEndpoint} responds with a different cluster ID. */
+    boolean reachAnotherCluster(String clusterId) throws IOException {
+        String running = ContextProbe.clusterId(managerEndpoint(), tls(cluster));
+        return !running.isEmpty() && !running.equals(clusterId);
     }
 
     void write(String name, String endpoint, Path client) throws IOException {

@@ -15,6 +15,7 @@ import io.skep.provision.plan.ClusterPlanner;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.LocalState;
+import io.skep.provision.plan.Observation;
 import io.skep.provision.plan.PlanOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,7 +77,12 @@ public final class Provisioner {
                 certificates.current(),
                 certificates.hasClient() ? local.contexts().current(certificates.client()) : Map.of(),
                 local.contexts().names(false));
-        ClusterPlan plan = ClusterPlanner.plan(inventory, hosts.observe(), state, options);
+        Observation observed = hosts.observe();
+        ClusterPlan plan = ClusterNameCheck.extend(
+                ClusterPlanner.plan(inventory, observed, state, options),
+                inventory.name(),
+                observed.clusterId(),
+                local.contexts());
         StorageSection storage = inventory.storage();
         return storage == null
                 ? plan

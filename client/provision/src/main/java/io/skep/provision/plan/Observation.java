@@ -15,6 +15,11 @@ public record Observation(
         Map<InventoryHost, HostFacts> hosts,
         Map<InventoryHost, String> failed,
         @Nullable ClusterFacts cluster) {
+    /** Returns the cluster's ID, or an empty string if none was observed. */
+    public String clusterId() {
+        return cluster == null ? "" : cluster.id();
+    }
+
     /** Returns the node of a host, if it is known to have one. */
     public @Nullable ClusterNode node(HostFacts facts) {
         return cluster == null ? null : cluster.node(facts.nodeId());

@@ -44,7 +44,7 @@ final class FluentdEncoder implements LogEncoder {
         byte[] text = LogEncoder.text(line);
         Map<String, String> record = new TreeMap<>(common);
         record.put("source", line.stream().text());
-        PartialLineTracker.Fragment piece = pieces.next(line.stream(), text.length);
+        PartialLineTracker.Fragment piece = pieces.next(line);
         if (piece != null) {
             record.put("partial_message", "true");
             record.put("partial_id", piece.id());

@@ -46,7 +46,7 @@ final class JournaldEncoder implements LogEncoder {
         entry.writeBytes(common);
         field(entry, "PRIORITY", line.stream() == OutputStreamKind.STDERR ? "3" : "6");
         field(entry, "SYSLOG_TIMESTAMP", line.time().toString());
-        PartialLineTracker.Fragment piece = pieces.next(line.stream(), text.length);
+        PartialLineTracker.Fragment piece = pieces.next(line);
         if (piece != null) {
             if (!piece.last()) {
                 field(entry, "CONTAINER_PARTIAL_MESSAGE", "true");

@@ -20,9 +20,11 @@ final class PartialLineTracker {
 
     /** Returns the fragment metadata of a stream's next line, or null if the line is not fragmented. */
     @Nullable
-    Fragment next(OutputStreamKind stream, int length) {
-        // A fragment below the maximum length counts as the last one, whether a newline or EOF ends it.
-        boolean last = length != LineSplitter.LINE_BYTES_MAX;
+    Fragment next(LogLine line) {
+        OutputStreamKind stream = line.stream();
+        // The splitter cuts up to three bytes early, to keep a character whole. A shorter fragment ended with EOF.
+        int length = line.text().size();
+        boolean last = length < LineSplitter.LINE_BYTES_MAX - 3 || line.text().byteAt(length - 1) == '\n';
         Fragment before = begun.remove(stream);
         if (before == null && last) {
             return null;

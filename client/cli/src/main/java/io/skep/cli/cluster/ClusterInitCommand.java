@@ -5,6 +5,7 @@ import io.skep.provision.apply.InventoryProbe;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.inventory.InventoryWriter;
+import io.skep.provision.ssh.CanonicalAddress;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
@@ -80,7 +81,7 @@ final class ClusterInitCommand implements Callable<Integer> {
             List<SshTarget> targets =
                     destinations.stream().map(SshTarget::parse).toList();
             if (targets.stream()
-                            .map(target -> target.address().toLowerCase(Locale.ROOT))
+                            .map(target -> CanonicalAddress.of(target.address()).toLowerCase(Locale.ROOT))
                             .distinct()
                             .count()
                     < targets.size()) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the installation steps in the README: archive, certificates, systemd service and first command. */
 @Order(2)
 class InstallTest {
-    private static final Path HOME = Path.of(System.getProperty("skep.home"));
+
     private static final boolean ARM = System.getProperty("os.arch").equals("aarch64");
     private static final String ARCHIVE = ARM ? "skep-arm64.tar.gz" : "skep-x64.tar.gz";
     private static final String PACKAGE = ARM ? "skep-arm64.deb" : "skep-amd64.deb";

@@ -10,7 +10,9 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.store.FeatureLevel;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -96,6 +98,11 @@ class UpgradeTest {
         // No feature of the new level is in use yet.
         replace(third, released);
         replace(third, EngineKind.skepd());
+        Await.untilEquals(
+                "the managers know the third one's feature level",
+                LabSwarm.SOON,
+                "{\"Level\":" + FeatureLevel.CURRENT + "}",
+                () -> features(first));
 
         first.skep(NEW_GRANT).expect();
         first.skep(PIN_VOLUMES).expect();
@@ -197,6 +204,17 @@ class UpgradeTest {
                 .expect();
         swarm.awaitRunning(first, "web", 3);
         lab.hosts().forEach(host -> HttpLoad.awaitServers(host, 3));
+    }
+
+    private static String features(LabHost manager) {
+        try {
+            return manager.api()
+                    .send("GET", "/skep/features", "", LabSwarm.SOON)
+                    .body()
+                    .strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private void upgrade(LabHost host) {

@@ -176,6 +176,8 @@ class BackupRestoreTest {
     private void label(String label) {
         first.docker("service", "update", "--detach", "--label-add", label, "shop_db")
                 .expect();
+        // The docker CLI sorts the mounts, so its first update replaces the task.
+        database.awaitWrite(first);
     }
 
     @Test

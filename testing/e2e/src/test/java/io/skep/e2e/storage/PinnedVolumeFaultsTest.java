@@ -87,7 +87,7 @@ class PinnedVolumeFaultsTest {
     private List<String> volumes() {
         return manager.skep("volume", "ls").lines().stream()
                 .skip(1)
-                .map(line -> line.replaceAll(" +", " ").replaceAll("[0-9.]+k?B", "SIZE"))
+                .map(line -> line.replaceAll(" +", " ").replaceAll("[0-9.]+ (Ki)?B", "SIZE"))
                 .toList();
     }
 

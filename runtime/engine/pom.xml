@@ -61,6 +61,13 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The leak test must not see the links, mounts and processes of other tests. -->
+          <jvm>${skep.test.jvm}</jvm>
+        </configuration>
+      </plugin>
+      <plugin>
         <!-- Fixtures for the tests of other modules. Always packaged, because Maven always resolves the test jar. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

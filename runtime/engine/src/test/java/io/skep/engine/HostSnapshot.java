@@ -24,7 +24,11 @@ record HostSnapshot(Map<String, List<String>> byKind) {
                         .toList());
         traces.put(
                 "shims",
-                run("ps", "-eo", "args")
+                run(
+                                "pgrep",
+                                "--list-full",
+                                "--nslist=net",
+                                "--ns=" + ProcessHandle.current().pid())
                         // Ignore zombies that the host's init has not reaped yet.
                         .filter(line -> line.contains("containerd") && !line.endsWith("<defunct>"))
                         .toList());

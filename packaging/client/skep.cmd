@@ -1,10 +1,11 @@
 @echo off
-rem skep: starts the Skep client on Windows. It needs Java 25 or newer.
+rem skep: starts the Skep client on Windows. It uses its bundled Java, or else any Java 25 or newer.
 rem Environment: SKEP_JAVA_HOME (the Java to use), SKEP_JAVA_OPTIONS (further JVM options).
 setlocal
 for %%d in ("%~dp0..") do set "SKEP_CLIENT=%%~fd"
 set "SKEP_JAVA="
 if defined SKEP_JAVA_HOME call :use "%SKEP_JAVA_HOME%\bin\java.exe"
+if exist "%SKEP_CLIENT%\java\bin\java.exe" call :use "%SKEP_CLIENT%\java\bin\java.exe"
 if defined JAVA_HOME call :use "%JAVA_HOME%\bin\java.exe"
 call :use java.exe
 if not defined SKEP_JAVA (

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A package from {@code bin/package} that includes Java: a Debian package or an archive. */
 public final class SkepPackage {
-    private static final Pattern FILE_NAME = Pattern.compile("skep.*[-_](amd64|x64|arm64)\\.(deb|tar\\.gz)");
+    private static final Pattern FILE_NAME =
+            Pattern.compile("skep(?!.*-client-).*[-_](amd64|x64|arm64)\\.(deb|tar\\.gz)");
     private static final Pattern PROGRAM =
             Pattern.compile("(?:\\./)?(?:usr/lib/skep/packed|skep/program)/([\\w.+~-]+)/.*");
 

@@ -40,7 +40,16 @@ class InstallTest {
 
     @Test
     void listsThePackagesAndTheirChecksums() throws IOException {
-        List<String> names = List.of("skep.tar.gz", "skep-client.tar.gz", ARCHIVE, PACKAGE);
+        List<String> names = List.of(
+                "skep.tar.gz",
+                "skep-client.tar.gz",
+                "install.sh",
+                "install.ps1",
+                "LICENSE",
+                "VERSION",
+                ARCHIVE.replace("skep-", "skep-client-linux-"),
+                ARCHIVE,
+                PACKAGE);
         Path real = packages.toRealPath();
 
         assertThat(Files.readAllLines(packages.resolve("output")))

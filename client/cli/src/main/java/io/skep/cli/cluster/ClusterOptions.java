@@ -6,15 +6,15 @@ import io.skep.provision.apply.ClusterDirectory;
 import io.skep.provision.apply.DockerContexts;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.ssh.SshClient;
+import io.skep.provision.ssh.SudoPasswords;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of all {@code skep cluster} commands: the cluster file, and how to reach the hosts. */
 final class ClusterOptions {
-    private static final String SUDO_VARIABLE = "SKEP_SUDO_PASSWORD";
-
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
@@ -26,7 +26,8 @@ final class ClusterOptions {
 
     @Option(
             names = "--ask-sudo-password",
-            description = "Prompt for the password of sudo on the hosts (default: $" + SUDO_VARIABLE + ", or none)")
+            description = "Prompt once for a sudo password for all hosts (default: $" + SudoPasswords.VARIABLE
+                    + ", or a prompt for each host that needs one)")
     private boolean askSudoPassword;
 
     Path file() {
@@ -37,14 +38,26 @@ final class ClusterOptions {
         return new SshClient(sshConfig, CommandContext.hasTerminal());
     }
 
+    /** Returns a connector that prints the hosts' notices on standard error. */
     HostConnector connector(SshClient ssh, CommandContext terminal) throws IOException {
+        return connector(ssh, terminal, new ClusterProgress(terminal.withOutputOnError()));
+    }
+
+    HostConnector connector(SshClient ssh, CommandContext terminal, ClusterProgress progress) throws IOException {
+        String shared = askSudoPassword
+                ? prompt(terminal, "Password for sudo")
+                        .orElseThrow(() ->
+                                new IOException("there is no terminal to prompt on; set " + SudoPasswords.VARIABLE))
+                : terminal.environment().getOrDefault(SudoPasswords.VARIABLE, "");
+        SudoPasswords passwords = new SudoPasswords(shared, question -> prompt(terminal, question));
+        return new HostConnector(ssh, passwords, progress::note, terminal.clock());
+    }
+
+    private static Optional<String> prompt(CommandContext terminal, String question) {
         try {
-            String password = askSudoPassword
-                    ? new String(terminal.secrets().prompt("Password for sudo"))
-                    : terminal.environment().getOrDefault(SUDO_VARIABLE, "");
-            return new HostConnector(ssh, password, terminal.clock());
-        } catch (CredentialException e) {
-            throw new IOException("there is no terminal to prompt on; set " + SUDO_VARIABLE, e);
+            return Optional.of(new String(terminal.secrets().prompt(question)));
+        } catch (CredentialException _) {
+            return Optional.empty();
         }
     }
 

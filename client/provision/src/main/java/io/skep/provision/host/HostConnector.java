@@ -5,10 +5,12 @@ import io.skep.provision.ssh.PowerShell;
 import io.skep.provision.ssh.RootShell;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
+import io.skep.provision.ssh.SudoPasswords;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Connects to a host, and chooses the driver for its operating system and engine. */
@@ -19,12 +21,15 @@ public final class HostConnector {
             """;
 
     private final SshClient ssh;
-    private final String sudoPassword;
+    private final SudoPasswords passwords;
+    private final Consumer<String> notices;
     private final InstantSource clock;
 
-    public HostConnector(SshClient ssh, String sudoPassword, InstantSource clock) {
+    /** Creates a connector. {@code notices} receives a line for the user whenever a host starts to wait. */
+    public HostConnector(SshClient ssh, SudoPasswords passwords, Consumer<String> notices, InstantSource clock) {
         this.ssh = ssh;
-        this.sudoPassword = sudoPassword;
+        this.passwords = passwords;
+        this.notices = notices;
         this.clock = clock;
     }
 
@@ -35,9 +40,11 @@ public final class HostConnector {
      */
     public HostDriver connect(SshTarget target, @Nullable EngineKind engine) throws IOException {
         ssh.connect(target);
-        RootShell shell = new RootShell(ssh, target, sudoPassword);
+        Consumer<String> hostNotices = text -> notices.accept(target.address() + ": " + text);
+        RootShell shell;
         boolean runsDocker;
         try {
+            shell = RootShell.login(ssh, target, passwords, hostNotices);
             runsDocker = shell.run(RUNS_DOCKER, Map.of(), Duration.ofMinutes(1)).contains("docker");
         } catch (IOException e) {
             // Test for Windows after any error, not only a missing sh, because Git for Windows provides sh.

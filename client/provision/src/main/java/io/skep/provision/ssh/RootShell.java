@@ -2,10 +2,9 @@ package io.skep.provision.ssh;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Runs POSIX shell scripts as root on a host, with sudo if the user is not root. The command line is constant. Scripts
@@ -13,38 +12,37 @@ import java.util.Map;
  * with {@code set -eu}, and {@code $1} is {@code $SSH_CONNECTION}.
  */
 public final class RootShell {
-    /** Contains no double quotes, which a Windows client would not preserve. */
-    private static final String COMMAND = "sh -c 'set -f; read -r s; eval $s'";
-
-    /** Markers that separate the login shell's output from the script's. */
-    private static final String LOGGED_IN = "@skep-shell\n";
-
-    private static final String STARTED = "@skep-script\n";
     private static final int PREAMBLE_BYTES_MAX = 1 << 16;
-
-    private static final String ELEVATE = "echo " + LOGGED_IN.strip() + "; IFS= read -r p; r=;"
-            + " if [ \"$(id -u)\" != 0 ]; then r='sudo -n';"
-            + " [ -z \"$p\" ] || printf '%s\\n' \"$p\" | sudo -S -v -p '' || exit; fi;"
-            + " $r sh -c 'read -r s; eval \"$(echo \"$s\" | base64 -d)\"' sh \"$SSH_CONNECTION\"; exit";
 
     /** Signals that a host has no POSIX shell, as on Windows. */
     public static final class NoShellException extends IOException {
         private static final long serialVersionUID = 1;
 
-        private NoShellException(String message) {
+        NoShellException(String message) {
             super(message);
         }
     }
 
     private final SshClient ssh;
     private final SshTarget target;
-    private final String sudoPassword;
+    private final Sudo sudo;
+    private final Consumer<String> notices;
 
-    /** Creates a shell. With an empty password, sudo must not ask for one. */
-    public RootShell(SshClient ssh, SshTarget target, String sudoPassword) {
+    private RootShell(SshClient ssh, SshTarget target, Sudo sudo, Consumer<String> notices) {
         this.ssh = ssh;
         this.target = target;
-        this.sudoPassword = sudoPassword.lines().findFirst().orElse("");
+        this.sudo = sudo;
+        this.notices = notices;
+    }
+
+    /**
+     * Becomes root on a host, which may prompt for a password.
+     *
+     * @param notices receives the messages of running scripts for the user
+     */
+    public static RootShell login(SshClient ssh, SshTarget target, SudoPasswords passwords, Consumer<String> notices)
+            throws IOException {
+        return new RootShell(ssh, target, Sudo.negotiate(ssh, target, passwords), notices);
     }
 
     /**
@@ -60,24 +58,9 @@ public final class RootShell {
     /** Runs a script that reads {@code input}. */
     public String run(String script, Map<String, String> variables, SshProcess.Input input, Duration timeout)
             throws IOException {
-        byte[] preamble = preamble(script, variables);
-        SshProcess.Result result = ssh.start(target, COMMAND)
-                .finish(
-                        out -> {
-                            out.write(preamble);
-                            input.writeTo(out);
-                        },
-                        timeout);
-        int start = result.output().indexOf(STARTED);
+        SshProcess.Result result = open(script, variables).finish(input, timeout);
         if (result.exitCode() == SshProcess.CONNECTION_FAILED) {
             throw new IOException("the ssh connection failed: " + result.errors());
-        }
-        if (start < 0 && !result.output().contains(LOGGED_IN)) {
-            throw new NoShellException("failed to start sh: " + result.errors());
-        }
-        if (start < 0) {
-            throw new IOException("failed to become root (" + result.errors()
-                    + "); log in as root, or as a user with sudo and use --ask-sudo-password if it needs one");
         }
         if (result.exitCode() != 0) {
             throw new IOException(
@@ -85,19 +68,21 @@ public final class RootShell {
                             ? "a command failed with exit code " + result.exitCode()
                             : result.errors());
         }
-        return result.output().substring(start + STARTED.length());
+        return result.output();
     }
 
     /** Starts a script, whose input and output then belong to the caller. */
     public SshProcess open(String script, Map<String, String> variables) throws IOException {
-        SshProcess process = ssh.start(target, COMMAND);
+        SshProcess process = ssh.start(target, Sudo.COMMAND, notices);
         try {
             return process.within(Duration.ofMinutes(1), () -> {
-                process.output().write(preamble(script, variables));
+                process.output().write(sudo.preamble());
                 process.output().flush();
                 if (!skipPreamble(process.input())) {
                     throw new IOException("the ssh connection failed: " + process.errorOutput());
                 }
+                process.output().write(Sudo.encode(withVariables(script, variables)));
+                process.output().flush();
                 return process;
             });
         } catch (IOException e) {
@@ -108,7 +93,7 @@ public final class RootShell {
 
     private static boolean skipPreamble(InputStream in) throws IOException {
         StringBuilder seen = new StringBuilder();
-        while (seen.indexOf(STARTED, seen.length() - STARTED.length()) < 0) {
+        while (seen.indexOf(Sudo.STARTED, seen.length() - Sudo.STARTED.length()) < 0) {
             int next = in.read();
             if (next < 0 || seen.length() > PREAMBLE_BYTES_MAX) {
                 return false;
@@ -118,14 +103,12 @@ public final class RootShell {
         return true;
     }
 
-    private byte[] preamble(String script, Map<String, String> variables) {
+    private static String withVariables(String script, Map<String, String> variables) {
         StringBuilder text = new StringBuilder("set -eu\nexport LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\n");
         variables.forEach((name, value) -> text.append(name)
                 .append("='")
                 .append(value.replace("'", "'\\''"))
                 .append("'\n"));
-        text.append("echo ").append(STARTED).append(script);
-        String encoded = Base64.getEncoder().encodeToString(text.toString().getBytes(StandardCharsets.UTF_8));
-        return (ELEVATE + "\n" + sudoPassword + "\n" + encoded + "\n").getBytes(StandardCharsets.UTF_8);
+        return text.append(script).toString();
     }
 }

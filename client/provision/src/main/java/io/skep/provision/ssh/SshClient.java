@@ -1,5 +1,6 @@
 package io.skep.provision.ssh;
 
+import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SshClient implements AutoCloseable {
     private static final Duration PROMPT_TIMEOUT = Duration.ofMinutes(5);
+    private static final String UNKNOWN_KEY = "Host key verification failed";
+    private static final String DENIED = "Permission denied";
 
     private final @Nullable Path configFile;
     private final boolean interactive;
@@ -47,24 +51,53 @@ public final class SshClient implements AutoCloseable {
      * @throws IOException if the host is unreachable or rejects the login
      */
     public void connect(SshTarget target) throws IOException {
-        SshProcess.Result result = start(target, "exit").finish(SshProcess.NO_INPUT, Duration.ofMinutes(1));
-        if (interactive && needsAnswer(result)) {
-            synchronized (this) {
-                result = launch(target, List.of(), "exit").finish(SshProcess.NO_INPUT, PROMPT_TIMEOUT);
+        SshProcess.Result result = logIn(target);
+        // Without a shared connection, a passphrase or password would serve for only one command.
+        if (interactive && (failed(result, UNKNOWN_KEY) || (sockets != null && failed(result, DENIED)))) {
+            result = withTerminal(
+                    () -> launch(target, List.of(), "exit", _ -> {}).finish(SshProcess.NO_INPUT, PROMPT_TIMEOUT));
+            if (sockets == null && result.exitCode() != SshProcess.CONNECTION_FAILED) {
+                result = logIn(target);
             }
         }
         if (result.exitCode() == SshProcess.CONNECTION_FAILED) {
-            String fix = needsAnswer(result)
-                    ? "; make sure that ssh logs in to " + target.host() + " without a question"
-                    : "";
-            throw new IOException("unreachable: " + result.errors().replaceFirst("\\.$", "") + fix);
+            throw new IOException("unreachable: " + result.errors().replaceFirst("\\.$", "") + fix(target, result));
         }
     }
 
-    private static boolean needsAnswer(SshProcess.Result result) {
+    private SshProcess.Result logIn(SshTarget target) throws IOException {
+        return start(target, "exit").finish(SshProcess.NO_INPUT, Duration.ofMinutes(1));
+    }
+
+    private String fix(SshTarget target, SshProcess.Result result) {
+        String general = "; make sure that ssh logs in to " + target.host() + " without a question";
+        if (!failed(result, DENIED)) {
+            return failed(result, UNKNOWN_KEY) ? general : "";
+        }
+        return general + "; if your key has a passphrase, "
+                + (sockets == null
+                        ? "run \"Set-Service ssh-agent -StartupType Automatic; Start-Service ssh-agent\""
+                                + " in PowerShell as an administrator, and then ssh-add as yourself"
+                        : "load it with ssh-add");
+    }
+
+    private static boolean failed(SshProcess.Result result, String message) {
         return result.exitCode() == SshProcess.CONNECTION_FAILED
-                && (result.errors().contains("Host key verification failed")
-                        || result.errors().contains("Permission denied"));
+                && result.errors().contains(message);
+    }
+
+    /** Runs work that prompts on the terminal, for one host at a time. */
+    synchronized <T> T withTerminal(EngineConnection.Exchange<T> work) throws IOException {
+        return work.run();
+    }
+
+    /** Returns whether the ssh configuration has a {@code ProxyJump} or {@code ProxyCommand} for a host. */
+    public boolean usesProxy(SshTarget target) throws IOException {
+        return launch(target, List.of("-G"), "exit", _ -> {})
+                .finish(SshProcess.NO_INPUT, Duration.ofMinutes(1))
+                .output()
+                .lines()
+                .anyMatch(line -> line.matches("proxy(jump|command) (?!none$).*"));
     }
 
     /**
@@ -73,14 +106,19 @@ public final class SshClient implements AutoCloseable {
      * @param command contains no text from a user or a host, as any shell may parse it; send that to its input
      */
     public SshProcess start(SshTarget target, String command) throws IOException {
-        return launch(target, List.of("-o", "BatchMode=yes"), command);
+        return start(target, command, _ -> {});
     }
 
-    private SshProcess launch(SshTarget target, List<String> options, String command) throws IOException {
+    SshProcess start(SshTarget target, String command, Consumer<String> notices) throws IOException {
+        return launch(target, List.of("-o", "BatchMode=yes"), command, notices);
+    }
+
+    private SshProcess launch(SshTarget target, List<String> options, String command, Consumer<String> notices)
+            throws IOException {
         List<String> line = commandLine(target, options);
         line.add(command);
         try {
-            return new SshProcess(new ProcessBuilder(line).start());
+            return new SshProcess(new ProcessBuilder(line).start(), notices);
         } catch (IOException e) {
             throw new IOException("failed to run ssh; install the OpenSSH client", e);
         }

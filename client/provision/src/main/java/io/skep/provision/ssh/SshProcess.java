@@ -9,6 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A command that runs on a host. With {@code docker system dial-stdio} it is a connection to the host's API. */
 public final class SshProcess implements EngineConnection {
@@ -19,6 +22,9 @@ public final class SshProcess implements EngineConnection {
 
     private static final int OUTPUT_BYTES_MAX = 256 << 20;
     private static final int ERROR_LENGTH_MAX = 4000;
+
+    /** A line of standard error that is no error, and that the user should see at once. */
+    private static final Pattern NOTICE = Pattern.compile("@skep-notice (.*)\n");
 
     /** Writes the standard input of a command. */
     @FunctionalInterface
@@ -39,17 +45,22 @@ public final class SshProcess implements EngineConnection {
     private final Thread errorReader;
     private volatile boolean timedOut;
 
-    SshProcess(Process process) {
+    SshProcess(Process process, Consumer<String> notices) {
         this.process = process;
-        this.errorReader = Thread.ofPlatform().daemon().start(this::readErrors);
+        this.errorReader = Thread.ofPlatform().daemon().start(() -> readErrors(notices));
     }
 
-    private void readErrors() {
+    private void readErrors(Consumer<String> notices) {
         char[] buffer = new char[1024];
         try (var in = process.errorReader(StandardCharsets.UTF_8)) {
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
                 synchronized (errors) {
-                    errors.append(buffer, 0, count).delete(0, Math.max(0, errors.length() - ERROR_LENGTH_MAX));
+                    Matcher notice = NOTICE.matcher(errors.append(buffer, 0, count));
+                    while (notice.find(0)) {
+                        notices.accept(notice.group(1));
+                        errors.delete(notice.start(), notice.end());
+                    }
+                    errors.delete(0, Math.max(0, errors.length() - ERROR_LENGTH_MAX));
                 }
             }
         } catch (IOException _) {

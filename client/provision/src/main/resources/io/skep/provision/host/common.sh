@@ -5,11 +5,16 @@ state=/var/lib/skep-cluster
 fail() { echo "$*" >&2; exit 1; }
 has() { command -v "$1" >/dev/null; }
 
+# Shows a line to the user while the script runs.
+notice() { echo "@skep-notice $*" >&2; }
+
 # A script of an interrupted run may still be working.
 lock() {
   mkdir -p "$state" && chmod 700 "$state"
   exec 9>>"$state/lock"
-  flock -w 1200 9 || fail "another skep cluster command is working on this host"
+  flock -w 2 9 && return 0
+  notice "waiting up to 20 minutes for another skep cluster command, or an interrupted one, to finish on this host"
+  flock -w 1200 9 || fail "another skep cluster command is working on this host; lslocks there shows who holds $state/lock"
 }
 
 # Runs a command that must not be stopped by a lost connection, and shows its output only if it fails.

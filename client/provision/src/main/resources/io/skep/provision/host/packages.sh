@@ -2,11 +2,29 @@
 # Precedes the scripts that install packages of the distribution.
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 
+# Runs apt-get or dpkg, again while another process holds one of their locks. The output stays in the log.
+# apt's own DPkg::Lock::Timeout is silent, and covers neither the package lists nor the download cache.
+when_unlocked() {
+  deadline=
+  until quietly "$@" 2>/dev/null; do
+    holder=$(grep -m 1 -E '^E: Could not get lock|^dpkg: error: .*locked by another process' "${state:?}/log") || return 1
+    if [ -z "$deadline" ]; then
+      deadline=$(($(date +%s) + 600))
+      notice "waiting up to 10 minutes for another package manager (${holder##*: })"
+    fi
+    [ "$(date +%s)" -lt "$deadline" ] ||
+      fail "another package manager is still running (${holder##*: }); let it finish or stop it, and try again"
+    sleep 2
+  done
+}
+
 apt_install() {
-  quietly dpkg --force-confdef --force-confold --configure -a 2>/dev/null || true
-  quietly apt-get update 2>/dev/null || true
-  quietly apt-get install -y --no-remove -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confdef \
-    -o Dpkg::Options::=--force-confold "$@"
+  when_unlocked dpkg --force-confdef --force-confold --configure -a || true
+  when_unlocked apt-get update || true
+  when_unlocked apt-get install -y --no-remove -o Dpkg::Options::=--force-confdef \
+    -o Dpkg::Options::=--force-confold "$@" && return 0
+  tail -n 12 "$state/log" >&2
+  return 1
 }
 
 # Installs the packages in PACKAGES, which have Debian's names.

@@ -17,6 +17,7 @@ import io.skep.provision.host.MachineFacts;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
+import io.skep.provision.ssh.SudoPasswords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
@@ -49,7 +51,8 @@ class WindowsHostTest {
             // As Windows PowerShell saves a file.
             host.shell("printf '{\"labels\": [\"room=Küche\"]}\\r\\n' | LC_ALL=C.UTF-8 iconv -t UTF-16 >" + SETTINGS)
                     .expect();
-            HostDriver driver = new HostConnector(ssh, "", InstantSource.system())
+            HostDriver driver = new HostConnector(
+                            ssh, new SudoPasswords("", _ -> Optional.empty()), _ -> {}, InstantSource.system())
                     .connect(SshTarget.parse("win@" + host.name()), EngineKind.DOCKER);
 
             HostFacts before = driver.observe();

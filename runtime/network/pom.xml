@@ -58,4 +58,16 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The output of ip must not depend on the namespaces of other tests. -->
+          <jvm>${skep.test.jvm}</jvm>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -99,7 +99,7 @@ final class ContainerdRunTest {
                 List.of(store(lower), store(upper)), List.of(Digests.of(lower), Digests.of(upper)), lease);
         assertThat(layers.has(chain)).isTrue();
 
-        List<Mount> mounts = layers.prepare("one", chain);
+        List<Mount> mounts = layers.prepare("one", chain, lease.interceptor());
         Config config = Config.newBuilder()
                 .addCmd("/bin/sh")
                 .addCmd("-c")

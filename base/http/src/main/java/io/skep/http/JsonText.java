@@ -26,7 +26,8 @@ public final class JsonText {
     public static String indented(Object value) {
         BytesJsonWriter writer = JSON.bufferedWriterAsBytes();
         writer.pretty(true);
-        return write(writer, value);
+        // In some nested maps, the library breaks the line after each key.
+        return write(writer, value).replaceAll("\": \n *", "\": ");
     }
 
     private static String write(BytesJsonWriter writer, Object value) {

@@ -26,7 +26,7 @@ class CliReferenceTest {
             For the daemon's flags, see [daemon.json](daemon-json.md).
 
             `--context` and `--host` select the daemon, before or after any subcommand; the last value wins. Commands that work on local files or
-            over ssh reject them. After `doctor`, `daemon config` and `certs client`, `--host` is that command's own option, and so is `-c` after
+            over ssh reject them. After `doctor` (without `--bundle`), `daemon config` and `certs client`, `--host` is that command's own option, and so is `-c` after
             `stack deploy`, `stack diff` and `stack config`.
 
             Listings and reports take `--format json`, with the same exit codes as for text. `backup restore`, `node rebalance` and `rotate` take it

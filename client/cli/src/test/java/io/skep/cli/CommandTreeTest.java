@@ -119,8 +119,7 @@ class CommandTreeTest {
         for (CommandSpec command : leaves()) {
             if (command.findOption("--context") == null) {
                 assertThat(command.qualifiedName())
-                        .matches(
-                                "skep ((certs|cluster|daemon) .*|backup verify|stack config|completion|doctor|up|down)");
+                        .matches("skep ((certs|cluster|daemon) .*|backup verify|stack config|completion|up|down)");
                 continue;
             }
             for (int depth = 0; depth <= arguments(command.qualifiedName()).size(); depth++) {
@@ -159,11 +158,19 @@ class CommandTreeTest {
                 "stack --context a config",
                 "-H a daemon config",
                 "daemon config --context a",
+                "doctor --context a",
+                "-H a doctor",
                 "up --context a")) {
             CliRun run = CliRun.of(line);
             assertThat(run.code()).as(line).isEqualTo(2);
             assertThat(run.err()).as(line).contains("does not apply to").hasLineCount(1);
         }
+    }
+
+    @Test
+    void doctorPassesEachHostToTheDaemonConfiguration() {
+        assertThat(CliRun.of("doctor -H bad://first -H unix:///run/second.sock").err())
+                .contains("bad://first");
     }
 
     @Test

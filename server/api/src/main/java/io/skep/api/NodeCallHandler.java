@@ -15,6 +15,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
+import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.LocalUsageEndpoint;
 import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.engine.Engine;
@@ -52,6 +53,7 @@ public final class NodeCallHandler {
         new PeerBlobEndpoint(engineProvider).addTo(forManagers);
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);
+        DaemonLogEndpoints.addLocalTo(forManagers);
         new LocalUsageEndpoint(engine, dataRoot).addTo(forManagers);
         new RegistryReplicationEndpoints(engineProvider).addTo(forManagers);
     }

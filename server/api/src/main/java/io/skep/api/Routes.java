@@ -28,6 +28,7 @@ import io.skep.api.http.Router;
 import io.skep.api.remote.ClusterBuildNodes;
 import io.skep.api.remote.RemoteContainers;
 import io.skep.api.remote.SwarmContainerList;
+import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.StatusEndpoints;
 import io.skep.api.status.UsageEndpoints;
 import io.skep.api.swarm.BalanceEndpoints;
@@ -184,6 +185,7 @@ public final class Routes {
         ClusterProvider clusterProvider = new ClusterProvider(node);
         new SystemEndpoints(engine, node, events, engineProvider).addTo(router);
         new ConditionEndpoints(node).addTo(router);
+        new DaemonLogEndpoints(clusterProvider).addTo(router);
         new UsageEndpoints(clusterProvider).addTo(router);
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);

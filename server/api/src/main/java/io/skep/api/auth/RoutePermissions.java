@@ -151,6 +151,7 @@ final class RoutePermissions {
                 "POST /skep/access",
                 "POST /skep/access/check",
                 "GET /skep/access/log",
+                "GET /skep/daemon-log",
                 "POST /skep/backup/state",
                 "GET /skep/backup/files",
                 "POST /skep/restore",

@@ -9,7 +9,13 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -37,7 +43,7 @@ class NodeConditionsTest {
     }
 
     @Test
-    void conditionsAreShownAndCleared() {
+    void conditionsAreShownAndCleared() throws IOException {
         manager.exec("ip", "route", "add", "10.0.0.0/24", "dev", "eth0").expect();
         manager.start(EngineKind.SKEP);
         worker.start(EngineKind.SKEP);
@@ -60,6 +66,8 @@ class NodeConditionsTest {
             assertThat(warnings(host)).contains("WARNING: " + node + OVERLAP, FULL + "; fix: free space");
             assertThat(host.skep("doctor").out()).contains(node + OVERLAP, FULL + "; fix: free space");
         }
+
+        assertBundleCoversBothNodes();
 
         worker.exec("rm", filler).expect();
         Shell.run("sh", "-c", "echo y | docker -H \"$0\" network rm ingress", manager.socket())
@@ -89,5 +97,45 @@ class NodeConditionsTest {
     private String subnet(String network) {
         return manager.docker("network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", network)
                 .expect();
+    }
+
+    private void assertBundleCoversBothNodes() throws IOException {
+        String token = manager.docker("swarm", "join-token", "-q", "worker").expect();
+        manager.docker(
+                        "service",
+                        "create",
+                        "-d",
+                        "--no-resolve-image",
+                        "--replicas=0",
+                        "--env=DB_PASSWORD=tulip-42",
+                        "bb:1")
+                .expect();
+        Shell.run(
+                        "sh",
+                        "-c",
+                        "echo \"leaked $1 tulip-42\" >>\"$0/engine.log\"",
+                        worker.directory().toString(),
+                        token)
+                .expect();
+        String file = manager.directory() + "/bundle.zip";
+        assertThat(manager.skep("doctor", "--bundle", file).expect()).startsWith("Wrote " + file);
+
+        Map<String, String> files = new TreeMap<>();
+        try (ZipFile zip = new ZipFile(file)) {
+            for (ZipEntry entry : zip.stream().toList()) {
+                files.put(
+                        entry.getName().replaceFirst("-\\w{25}", ""),
+                        new String(zip.getInputStream(entry).readAllBytes(), StandardCharsets.UTF_8));
+            }
+        }
+        assertThat(files)
+                .containsKeys("client.txt", "version.json", "usage.json")
+                .doesNotContainKey("missing.txt");
+        assertThat(files.get("nodes.json")).contains("cond1", "cond2").containsPattern("SkepVersion\" ?: \"\\d");
+        assertThat(files.get("status.json")).contains(FULL);
+        assertThat(files.get("conditions.json")).contains(OVERLAP);
+        assertThat(files.get("logs/cond1.log")).contains("level=info").doesNotContain("leaked");
+        assertThat(files.get("logs/cond2.log")).contains(FULL, "leaked SWMTKN-[redacted] [redacted]");
+        assertThat(files.toString()).doesNotContain(token, "tulip-42");
     }
 }

@@ -1,0 +1,79 @@
+package io.skep.api.status;
+
+import com.google.protobuf.ByteString;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.linux.DaemonLog;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import java.io.IOException;
+import java.util.Map;
+
+/** {@code /skep/daemon-log}: the end of skepd's log on this node or, through a manager, on another one. */
+public final class DaemonLogEndpoints {
+    private static final String PATH = "/skep/daemon-log";
+
+    private final ClusterProvider clusterProvider;
+
+    public DaemonLogEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", PATH, call -> call.query("node").isEmpty() ? local() : remote(call));
+    }
+
+    /** Adds the endpoint that serves the managers' node calls. */
+    public static void addLocalTo(Router router) {
+        router.add("GET", PATH, _ -> local());
+    }
+
+    private static Reply local() {
+        try {
+            return text(ByteString.copyFromUtf8(DaemonLog.ofThisProcess()));
+        } catch (IOException e) {
+            throw new ApiException(503, "failed to read the daemon's log: " + e.getMessage());
+        }
+    }
+
+    private Reply remote(Call call) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        Node node = ObjectLookup.findReadyNode(cluster.localState(), call.query("node"));
+        if (node.getId().equals(clusterProvider.nodeId())) {
+            return local();
+        }
+        if (!NodeCapabilities.isSkep(node)) {
+            throw unavailable(node, "it runs Docker Engine");
+        }
+        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            throw unavailable(node, "it is down");
+        }
+        if (NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
+            throw unavailable(node, "it runs a Skep version before 0.3.0");
+        }
+        try {
+            return text(NodeRequests.send(cluster, node, "GET", PATH, ByteString.EMPTY));
+        } catch (IOException e) {
+            throw unavailable(node, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ApiException unavailable(Node node, String reason) {
+        return new ApiException(
+                503,
+                "failed to get the log of node " + ObjectLookup.nodeName(node) + ": " + reason
+                        + "; read the log on that host");
+    }
+
+    private static Reply text(ByteString log) {
+        return new Reply.Buffered(200, "text/plain; charset=utf-8", log, Map.of());
+    }
+}

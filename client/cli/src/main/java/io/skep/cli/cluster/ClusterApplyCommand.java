@@ -12,6 +12,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code skep cluster apply}. */
 @Command(
@@ -31,6 +32,17 @@ final class ClusterApplyCommand implements Callable<Integer> {
     @Mixin
     private ClusterPlanOptions planOptions = new ClusterPlanOptions();
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Skip the 30 s countdown on a terminal before containers are stopped or restarted")
+    private boolean confirmed;
+
+    @Option(
+            names = "--prepare-restore",
+            description =
+                    "After the loss of all managers: only install the first one, and print the command that restores a backup on it")
+    private boolean prepareRestore;
+
     ClusterApplyCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -48,6 +60,12 @@ final class ClusterApplyCommand implements Callable<Integer> {
                 provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
                 plan = provisioner.plan();
             }
+            if (prepareRestore) {
+                String instructions = provisioner.prepareRestore(plan);
+                progress.finish();
+                progress.note(instructions);
+                return CommandLine.ExitCode.OK;
+            }
             progress.print(plan);
             if (!plan.problems().isEmpty()) {
                 progress.printFailures(plan.failed());
@@ -55,7 +73,9 @@ final class ClusterApplyCommand implements Callable<Integer> {
             }
             progress.note("");
             try {
-                provisioner.apply(plan);
+                provisioner.apply(
+                        plan,
+                        new DisruptionCountdown(progress, terminal.out(), !confirmed && CommandContext.hasTerminal()));
             } finally {
                 progress.printFailures(hosts.failures());
             }

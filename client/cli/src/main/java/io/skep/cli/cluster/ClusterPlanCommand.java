@@ -51,6 +51,10 @@ final class ClusterPlanCommand implements Callable<Integer> {
                 terminal.escaping().printJson(json(plan));
             } else {
                 progress.print(plan);
+                if (!plan.disruptions().isEmpty()) {
+                    progress.note("");
+                    progress.printDisruptions(plan.disruptions());
+                }
             }
             return progress.printFailures(plan.failed()) || !plan.problems().isEmpty()
                     ? CommandLine.ExitCode.SOFTWARE
@@ -65,6 +69,7 @@ final class ClusterPlanCommand implements Callable<Integer> {
                 .toList();
         return JsonFields.object(
                 Map.entry("Changes", plan.changes()),
+                Map.entry("Disruptions", plan.disruptions()),
                 Map.entry("Warnings", plan.warnings()),
                 Map.entry("Problems", plan.problems()),
                 Map.entry("Failures", failures));

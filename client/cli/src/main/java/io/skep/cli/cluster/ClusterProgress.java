@@ -7,6 +7,7 @@ import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -65,6 +66,11 @@ final class ClusterProgress implements ProvisionProgress {
         }
         plan.warnings().forEach(warning -> error("warning: " + warning));
         plan.problems().forEach(this::error);
+    }
+
+    void printDisruptions(List<String> disruptions) {
+        note("These changes stop or restart containers:");
+        disruptions.forEach(line -> note("  " + line));
     }
 
     /** Prints why hosts were left out, and returns whether there are any. */

@@ -18,12 +18,18 @@ import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The directory on this computer with a cluster's secrets, which {@code cluster.yaml} must not hold. */
 public record ClusterDirectory(Path path) {
+    static final String REPOSITORY_PASSWORD = "restic-password";
+    static final String BACKUP_KEY = "backup-key.txt";
+
     public Path certificates() {
         return path.resolve("certs");
     }
@@ -44,12 +50,12 @@ public record ClusterDirectory(Path path) {
     Path repositoryPassword() throws IOException {
         byte[] random = new byte[24];
         new SecureRandom().nextBytes(random);
-        return secret("restic-password", HexFormat.of().formatHex(random) + "\n");
+        return secret(REPOSITORY_PASSWORD, HexFormat.of().formatHex(random) + "\n");
     }
 
     /** Writes an encrypted backup of the cluster state from a manager, and returns its file. */
     Path backUp(SkepHost manager, HostPlan plan, Instant now) throws IOException {
-        Path keyFile = secret("backup-key.txt", AgePrivateKey.generate().fileText());
+        Path keyFile = secret(BACKUP_KEY, AgePrivateKey.generate().fileText());
         AgePrivateKey key = AgePrivateKey.parseFile(TextDecoder.decode(Files.readAllBytes(keyFile)))
                 .getFirst();
         String name = "before-upgrade-"
@@ -74,6 +80,19 @@ public record ClusterDirectory(Path path) {
         Path file = path.resolve("backups").resolve(name + ".age");
         PrivateFiles.write(file, encrypted, PrivateFiles.Readers.OWNER);
         return file;
+    }
+
+    /** Returns the newest file of {@link #backUp} that {@code skep backup restore} reads, or null. */
+    @Nullable
+    Path latestBackup() throws IOException {
+        if (!Files.isDirectory(path.resolve("backups"))) {
+            return null;
+        }
+        try (Stream<Path> files = Files.list(path.resolve("backups"))) {
+            return files.filter(file -> String.valueOf(file.getFileName()).matches("before-upgrade-\\w+\\.age"))
+                    .max(Comparator.naturalOrder())
+                    .orElse(null);
+        }
     }
 
     private Path secret(String name, String initial) throws IOException {

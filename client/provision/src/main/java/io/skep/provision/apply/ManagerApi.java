@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster commands that provisioning sends to a manager. */
@@ -42,8 +43,18 @@ public record ManagerApi(ApiClient api) {
                 nodes,
                 networks,
                 api.find("/skep/volume-policy").text("Policy"),
+                pinnedVolumes(),
                 api.find("/skep/backup"),
                 swarm.at("Spec", "Labels", HEARTBEAT_LABEL).value() != null);
+    }
+
+    /** Returns the names of the pinned volumes, by the ID of their owner. */
+    Map<String, List<String>> pinnedVolumes() throws IOException {
+        return api.find("/skep/volumes").list("Volumes").stream()
+                .filter(volume -> volume.text("Kind").equals("pinned"))
+                .collect(Collectors.groupingBy(
+                        volume -> volume.text("NodeID"),
+                        Collectors.mapping(volume -> volume.text("Name"), Collectors.toList())));
     }
 
     public List<ClusterNode> nodes() throws IOException {

@@ -13,6 +13,7 @@ import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.NodeLabels;
+import io.skep.provision.plan.ReplacedNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,6 +53,15 @@ final class Membership {
                                     "DefaultAddrPool", List.of(plan.addressPool()),
                                     "SubnetSize", 24));
             hosts.useManager(founder.host());
+        }
+        // A lost manager counts against the quorum, and has the Raft address of its successor.
+        for (HostPlan host : plan.with(HostStep.REPLACE)) {
+            for (ReplacedNode former : host.replaced()) {
+                if (former.node().manager() || former.node().raftMember()) {
+                    progress.status(host.host().name(), "demoting its former node");
+                    demote(former.node().id());
+                }
+            }
         }
         JsonView tokens = hosts.manager().api().get("/swarm").at("JoinTokens");
         List<String> managers = hosts.manager().api().get("/nodes").list().stream()
@@ -154,6 +164,12 @@ final class Membership {
         if (joins || host.has(HostStep.INIT)) {
             id = SwarmFacts.read(api).nodeId();
         }
+        if (host.has(HostStep.REPLACE)) {
+            progress.status(host.host().name(), "replacing its former node");
+            for (ReplacedNode former : host.replaced()) {
+                replace(former, id);
+            }
+        }
         if (host.has(HostStep.PROMOTE)) {
             progress.status(host.host().name(), "promoting");
             hosts.manager().updateNode(id, spec -> spec.put("Role", "manager"));
@@ -176,6 +192,18 @@ final class Membership {
                 HostTasks.await(
                         timeout, () -> new ManagerApi(api).node(own).isHealthy() ? "" : "the manager has not started");
             }
+        }
+    }
+
+    private void replace(ReplacedNode former, String successorId) throws IOException {
+        hosts.manager().updateNode(successorId, spec -> {
+            Map<String, String> labels = NodeLabels.merge(former.node().labels(), Map.of());
+            labels.putAll(new JsonView(spec).texts("Labels"));
+            spec.put("Labels", labels);
+        });
+        if (former.isRemovable()) {
+            requireNoVolumes(former.node());
+            hosts.manager().removeNode(former.node().id());
         }
     }
 
@@ -212,14 +240,9 @@ final class Membership {
     }
 
     private void requireNoVolumes(ClusterNode node) throws IOException {
-        List<String> owned = hosts.manager().api().find("/skep/volumes").list("Volumes").stream()
-                .filter(volume -> volume.text("NodeID").equals(node.id())
-                        && volume.text("Kind").equals("pinned"))
-                .map(volume -> volume.text("Name"))
-                .toList();
+        List<String> owned = hosts.manager().pinnedVolumes().getOrDefault(node.id(), List.of());
         if (!owned.isEmpty()) {
-            throw new IOException("node " + node.hostname() + " is not removed, because it owns the volumes "
-                    + String.join(", ", owned) + "; move or release them first, see skep volume --help");
+            throw new IOException(node.removalProblem(owned));
         }
     }
 

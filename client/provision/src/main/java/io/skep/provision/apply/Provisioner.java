@@ -15,6 +15,7 @@ import io.skep.provision.plan.ClusterPlanner;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.LocalState;
+import io.skep.provision.plan.LostManagers;
 import io.skep.provision.plan.Observation;
 import io.skep.provision.plan.PlanOptions;
 import java.io.IOException;
@@ -48,6 +49,12 @@ public final class Provisioner {
             Map<String, String> variables,
             InstantSource clock,
             Duration timeout) {}
+
+    /** Warns the user before containers are stopped. Each phase may find further {@link ClusterPlan#disruptions}. */
+    @FunctionalInterface
+    public interface DisruptionNotice {
+        void announce(List<String> disruptions) throws IOException;
+    }
 
     private final Inventory inventory;
     private final ClusterHosts hosts;
@@ -92,8 +99,9 @@ public final class Provisioner {
     /**
      * Applies a plan that has no problems. Failures of individual hosts are recorded in {@link ClusterHosts#failures}.
      */
-    public void apply(ClusterPlan first) throws IOException {
+    public void apply(ClusterPlan first, DisruptionNotice notice) throws IOException {
         ClusterPlan plan = first;
+        notice.announce(plan.disruptions());
         local.certificates().issue(plan.hosts());
         StorageSection storage = inventory.storage();
         if (storage != null && plan.steps().containsKey(ClusterStep.STORAGE)) {
@@ -105,7 +113,7 @@ public final class Provisioner {
             HostTasks.parallel(unprepared, this::prepare)
                     .forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
             awaitRestartedMembers(unprepared);
-            plan = replan();
+            plan = replan(notice);
         }
         if (plan.with(HostStep.INIT).isEmpty()
                 && plan.hosts().stream().noneMatch(host -> host.facts().isMember())) {
@@ -113,22 +121,39 @@ public final class Provisioner {
         }
         if (!plan.removals().isEmpty() || plan.hosts().stream().anyMatch(Provisioner::changesMembership)) {
             new Membership(hosts, progress, local.timeout()).apply(plan);
-            plan = replan();
+            plan = replan(notice);
         }
         if (plan.hosts().stream().anyMatch(RollingRestart::needsRestart)) {
             prepareUpgrade(plan);
             new RollingRestart(hosts, local.certificates(), progress, local.timeout()).run(plan.hosts());
-            plan = replan();
+            plan = replan(notice);
         }
         applySettings(plan);
         new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
     }
 
-    private ClusterPlan replan() throws IOException {
+    /** Installs the first manager without creating a cluster, and returns the instructions for the restore. */
+    public String prepareRestore(ClusterPlan plan) throws IOException {
+        List<String> problems = LostManagers.restoreProblems(plan);
+        if (!problems.isEmpty()) {
+            throw new IOException("nothing was changed: " + String.join("; ", problems));
+        }
+        HostPlan manager = plan.hosts().stream()
+                .filter(host -> host.host().isManager())
+                .findFirst()
+                .orElseThrow();
+        local.certificates().issue(plan.hosts());
+        prepare(manager);
+        writeContexts(plan);
+        return RestoreInstructions.text(inventory, manager, local.directory());
+    }
+
+    private ClusterPlan replan(DisruptionNotice notice) throws IOException {
         ClusterPlan plan = plan();
         if (!plan.problems().isEmpty()) {
             throw new IOException(String.join("; ", plan.problems()));
         }
+        notice.announce(plan.disruptions());
         return plan;
     }
 
@@ -144,6 +169,7 @@ public final class Provisioner {
                         HostStep.INIT,
                         HostStep.JOIN,
                         HostStep.REJOIN,
+                        HostStep.REPLACE,
                         HostStep.PROMOTE,
                         HostStep.DEMOTE,
                         HostStep.LABELS)
@@ -253,8 +279,7 @@ public final class Provisioner {
         progress.status("cluster", "backed up to " + file);
     }
 
-    private void applySettings(ClusterPlan plan) throws IOException {
-        ManagerApi manager = hosts.manager();
+    private void writeContexts(ClusterPlan plan) throws IOException {
         if (plan.steps().containsKey(ClusterStep.CONTEXTS)) {
             for (Map.Entry<String, String> context : plan.contexts().entrySet()) {
                 local.contexts()
@@ -267,6 +292,11 @@ public final class Provisioner {
                 local.contexts().retain(plan.contexts().keySet());
             }
         }
+    }
+
+    private void applySettings(ClusterPlan plan) throws IOException {
+        ManagerApi manager = hosts.manager();
+        writeContexts(plan);
         if (plan.steps().containsKey(ClusterStep.RESTORE_HEARTBEAT)) {
             manager.restoreHeartbeat();
         }

@@ -16,11 +16,22 @@ public record DaemonFacts(
      * The installed software.
      *
      * @param build Skep's build or Docker's version; empty if it is not installed
+     * @param number Skep's version number; empty if unknown
+     * @param featureLevel the level that the cluster uses, according to a Skep manager's disk; otherwise 0
      * @param home Skep's directory; empty for Docker
      * @param interrupted whether an installation or upgrade of Skep is unfinished
      * @param canRollBack whether the version before that upgrade still exists
      */
-    public record Installation(String build, String home, boolean interrupted, boolean canRollBack) {}
+    public record Installation(
+            String build, String number, int featureLevel, String home, boolean interrupted, boolean canRollBack) {
+        static Installation ofDocker(String version) {
+            return new Installation(version, "", 0, "", false, false);
+        }
+
+        public SkepVersion version() {
+            return new SkepVersion(number, build);
+        }
+    }
 
     /**
      * The certificates on the host.
@@ -39,7 +50,12 @@ public record DaemonFacts(
      * @param localListeners the API addresses that must stay in {@code hosts}, such as {@code fd://}
      * @param restartPending whether the files may be newer than the running daemon
      */
-    public record SystemService(String command, List<String> localListeners, boolean restartPending) {}
+    public record SystemService(String command, List<String> localListeners, boolean restartPending) {
+        /** Returns the TCP addresses of the API in the command. */
+        public List<String> tcpListeners() {
+            return DockerCommand.tcpListeners(command);
+        }
+    }
 
     public boolean isInstalled() {
         return !installation.build().isEmpty();

@@ -99,7 +99,8 @@ final class FactLines {
                             .map(rule -> new FirewallRule(
                                     CanonicalAddress.of(word(rule, 0)), Integer.parseInt(word(rule, 1)), word(rule, 2)))
                             .collect(Collectors.toSet()),
-                    Set.copyOf(all("running")));
+                    Set.copyOf(all("running")),
+                    new DockerPresence(all("docker-running"), all("docker-enabled"), has("beside-docker")));
         } catch (IllegalArgumentException e) {
             throw new IOException("failed to read the host's state: " + e.getMessage(), e);
         }

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** The base of the drivers for Skep and Docker Engine on a Linux host with systemd. */
 public abstract sealed class LinuxHost implements HostDriver permits SkepHost, LinuxDockerHost {
@@ -64,7 +65,33 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         DaemonFacts facts = observeDaemon();
         // A connection would start a stopped daemon, through its socket unit.
         boolean running = machine.runningUnits().contains(daemon.unit());
-        return new HostFacts(machine, facts, running ? SwarmFacts.tryRead(api) : null);
+        if (!running || !responds(machine)) {
+            return new HostFacts(machine, facts, null, List.of());
+        }
+        return daemon == LinuxDaemon.DOCKER
+                ? HostFacts.ofDocker(machine, facts, api)
+                : new HostFacts(machine, facts, SwarmFacts.tryRead(api), List.of());
+    }
+
+    /** Returns whether the daemon responds on its socket, and fails if another engine does. */
+    private boolean responds(MachineFacts machine) throws IOException {
+        JsonView version;
+        try {
+            version = api.get("/version", Duration.ofSeconds(30));
+        } catch (IOException _) {
+            return false;
+        }
+        boolean skep = version.text("Platform", "Name").equals("Skep");
+        if (skep && daemon == LinuxDaemon.DOCKER) {
+            throw new IOException(
+                    "Skep responds on Docker's socket; set \"engine: skep\", or run:"
+                            + " systemctl disable --now skepd.socket skepd.service && systemctl restart docker.socket docker.service");
+        }
+        if (!skep && daemon == LinuxDaemon.SKEP) {
+            throw new IOException("another engine (version " + version.text("Version") + ") responds on Skep's socket; "
+                    + Objects.requireNonNullElse(machine.docker().conflictWithSkep(), "stop and disable it"));
+        }
+        return true;
     }
 
     private DaemonFacts observeDaemon() throws IOException {
@@ -72,14 +99,19 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
                 daemon.settingsFile(), run(LinuxScript.readSettings(daemon)).getBytes(StandardCharsets.ISO_8859_1));
         FactLines lines = new FactLines(run(LinuxScript.daemonFacts(daemon, settings)));
         var installation = new DaemonFacts.Installation(
-                lines.text("build"), lines.text("home"), lines.has("interrupted"), lines.has("previous"));
+                lines.text("build"),
+                lines.text("version"),
+                lines.has("feature-level") ? Integer.parseInt(lines.text("feature-level")) : 0,
+                lines.text("home"),
+                lines.has("interrupted"),
+                lines.has("previous"));
         JsonView managed = FactLines.jsonObject(daemon.managedKeysFile(), lines.bytes("managed"));
         var tls = new DaemonFacts.TlsFiles(
                 daemon.certificateDirectory(),
                 FactLines.word(lines.text("certificates"), 0),
                 lines.file("client-ca"),
                 lines.file("swarm-ca"));
-        String command = lines.text("command");
+        String command = DockerCommand.expandApiFlags(lines.text("command"), lines.all("variable"));
         var service = new DaemonFacts.SystemService(command, localListeners(command), lines.has("restart"));
         return new DaemonFacts(installation, settings, managed, tls, service);
     }

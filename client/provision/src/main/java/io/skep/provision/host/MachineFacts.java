@@ -11,7 +11,7 @@ import java.util.Set;
  * The observed state of a host, apart from its daemon.
  *
  * @param architecture {@code x64}, {@code arm64}, or what the host calls another one
- * @param glibc the version of the GNU C library; empty if unknown
+ * @param glibc the version of the GNU C library, or {@code musl}; empty if unknown
  * @param clockOffset how far the host's clock is ahead of this computer's
  * @param sshAddress the host's end of the ssh connection; empty if unknown
  * @param addresses with their prefix lengths
@@ -40,7 +40,8 @@ public record MachineFacts(
         List<String> missingPackages,
         String firewall,
         Set<FirewallRule> firewallRules,
-        Set<String> runningUnits) {
+        Set<String> runningUnits,
+        DockerPresence docker) {
     /** An address or a route of a network interface. */
     public record LinkSubnet(String link, Subnet subnet) {
         /** Returns whether Skep or Docker created the interface. */

@@ -47,8 +47,7 @@ final class WindowsDockerHost implements HostDriver {
         FactLines lines = new FactLines(run(
                 "daemon", Map.of("CLIENT_CA", settings.text("tlscacert"), "DATA_ROOT", settings.text("data-root"))));
         DaemonFacts daemon = new DaemonFacts(
-                new DaemonFacts.Installation(
-                        lines.text("build"), /* home= */ "", /* interrupted= */ false, /* canRollBack= */ false),
+                DaemonFacts.Installation.ofDocker(lines.text("build")),
                 settings,
                 FactLines.jsonObject("skep-cluster\\docker.json beside daemon.json", lines.bytes("managed")),
                 new DaemonFacts.TlsFiles(
@@ -60,8 +59,7 @@ final class WindowsDockerHost implements HostDriver {
                         lines.text("command"),
                         DockerCommand.localListeners(lines.text("command"), ownPipe(settings)),
                         lines.has("restart")));
-        return new HostFacts(
-                machine, daemon, machine.runningUnits().contains("docker") ? SwarmFacts.tryRead(api) : null);
+        return HostFacts.ofDocker(machine, daemon, api);
     }
 
     /** Returns the default pipe as {@code daemon.json} spells it, because dockerd cannot listen on it twice. */

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param networks the subnets of the overlay networks, and the name of the network of each
  * @param volumePolicy empty if the managers are too old to have one
+ * @param pinnedVolumes their names, by the ID of the node that owns them
  * @param backup the response of {@code GET /skep/backup}
  * @param heartbeatRaised whether an interrupted run has left the heartbeat period raised
  */
@@ -20,8 +21,13 @@ public record ClusterFacts(
         List<ClusterNode> nodes,
         Map<Subnet, String> networks,
         String volumePolicy,
+        Map<String, List<String>> pinnedVolumes,
         JsonView backup,
         boolean heartbeatRaised) {
+    List<String> volumesOf(ClusterNode node) {
+        return pinnedVolumes.getOrDefault(node.id(), List.of());
+    }
+
     public @Nullable ClusterNode node(String nodeId) {
         return nodes.stream()
                 .filter(node -> node.id().equals(nodeId))

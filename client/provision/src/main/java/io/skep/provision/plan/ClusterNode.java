@@ -1,6 +1,8 @@
 package io.skep.provision.plan;
 
 import io.skep.common.JsonView;
+import io.skep.provision.ssh.CanonicalAddress;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -13,6 +15,7 @@ import java.util.Map;
 public record ClusterNode(
         String id,
         String hostname,
+        String address,
         boolean manager,
         boolean raftMember,
         boolean reachable,
@@ -26,6 +29,7 @@ public record ClusterNode(
         return new ClusterNode(
                 node.text("ID"),
                 node.text("Description", "Hostname"),
+                CanonicalAddress.of(node.text("Status", "Addr")),
                 node.text("Spec", "Role").equals("manager"),
                 node.at("ManagerStatus").value() != null,
                 node.text("ManagerStatus", "Reachability").equals("reachable"),
@@ -34,6 +38,12 @@ public record ClusterNode(
                 node.text("Spec", "Availability").equals("active"),
                 node.text("Description", "Engine", "EngineVersion"),
                 node.at("Spec").texts("Labels"));
+    }
+
+    /** Returns the error for removing it while it owns pinned volumes. */
+    public String removalProblem(List<String> volumes) {
+        return "node " + hostname + " is not removed, because it owns the volumes " + String.join(", ", volumes)
+                + "; move or release them first, see skep volume --help";
     }
 
     /** Returns whether it is ready and, as a manager, takes part in Raft. */

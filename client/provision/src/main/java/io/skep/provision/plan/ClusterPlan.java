@@ -38,6 +38,11 @@ public record ClusterPlan(
         return hosts.stream().filter(host -> host.has(step)).toList();
     }
 
+    /** Returns how the changes stop or restart containers, one effect per line. */
+    public List<String> disruptions() {
+        return Disruptions.of(this);
+    }
+
     /** Returns all changes, one per line. */
     public List<String> changes() {
         List<String> lines = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.skep.provision.plan;
 
+import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.inventory.Inventory;
@@ -7,11 +8,11 @@ import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the cluster file with what was observed. It does no I/O. */
@@ -42,10 +43,17 @@ public final class ClusterPlanner {
         observed.hosts().forEach((host, facts) -> hosts.add(planner.plan(host, facts, host.equals(founder))));
         problems.addAll(HostChecks.problems(hosts, observed.cluster()));
         hosts.forEach(this::checkOwnership);
+        hosts.forEach(this::checkVersion);
+        hosts.forEach(this::addWarnings);
         planRestarts();
         planSettings();
         List<ClusterNode> removals = removals();
+        removals.forEach(this::checkRemoval);
+        hosts.stream().filter(host -> host.has(HostStep.REJOIN)).forEach(host -> checkRemoval(host.node()));
         Map<String, String> contexts = contexts();
+        if (founder != null && local.contexts().values().stream().anyMatch(contexts::containsValue)) {
+            warnings.add(LostManagers.WARNING);
+        }
         String pool = AddressPlanner.pool(observed.hosts().values());
         if (founder != null && !pool.equals(AddressPlanner.DEFAULT_POOL)) {
             warnings.add("the hosts use a part of " + AddressPlanner.DEFAULT_POOL
@@ -97,6 +105,7 @@ public final class ClusterPlanner {
                                 && !facts.swarm().clusterId().equals(cluster.id())))) {
             problems.add(name + ": it is in another swarm; run docker swarm leave there, or remove it from the file");
         }
+        String ca = facts.daemon().tls().clientCa();
         if (cluster == null
                 && facts.isMember()
                 && observed.failed().isEmpty()
@@ -106,24 +115,61 @@ public final class ClusterPlanner {
                                 && (other.host().isManager()
                                         || other.facts().swarm() == null
                                         || other.facts().swarm().manager()))) {
-            problems.add(
-                    name
-                            + ": it is in a swarm whose managers are not in the file; add them, or run docker swarm leave there");
+            if (ca.isBlank()) {
+                problems.add(
+                        name
+                                + ": it is in a swarm whose managers are not in the file; add them, or run docker swarm leave there");
+            } else if (!problems.contains(LostManagers.PROBLEM)) {
+                problems.add(LostManagers.PROBLEM);
+            }
         }
-        String ca = facts.daemon().tls().clientCa();
         if (!ca.isBlank() && !options.replaceCa() && !local.isOwnCa().test(ca)) {
             problems.add(
                     name + ": its API trusts a CA that is not on this computer; name that CA's directory with --certs,"
                             + " or lock out its clients with --replace-ca");
         }
+    }
+
+    private void checkVersion(HostPlan host) {
         SkepPackage file = host.skepPackage();
-        if (file != null
-                && !options.downgrade()
-                && !facts.daemon().installation().interrupted()
-                && SkepPackage.isOlder(
-                        file.build(), facts.daemon().installation().build())) {
-            problems.add(name + ": " + file.path() + " is older than the installed build "
-                    + facts.daemon().installation().build() + "; use a newer package, or --downgrade");
+        if (file == null || !(host.has(HostStep.INSTALL) || host.has(HostStep.UPGRADE))) {
+            return;
+        }
+        DaemonFacts.Installation installed = host.facts().daemon().installation();
+        int level = hosts.stream()
+                .mapToInt(each -> each.facts().daemon().installation().featureLevel())
+                .max()
+                .orElse(0);
+        String subject = host.host().name() + ": " + file.path() + " has Skep "
+                + file.version().textBeside(installed.version());
+        if (host.host().isManager() && !file.version().supportsFeatureLevel(level)) {
+            problems.add(subject + ", which cannot manage a cluster that uses feature level " + level
+                    + "; use a newer package");
+        } else if (!options.downgrade()
+                && !installed.interrupted()
+                && file.version().isOlderThan(installed.version())) {
+            problems.add(subject + ", which is older than the installed "
+                    + installed.version().textBeside(file.version()) + "; use a newer package, or --downgrade");
+        }
+    }
+
+    private void addWarnings(HostPlan host) {
+        String name = host.host().name();
+        for (String listener : DaemonSettings.newlySecuredListeners(host.facts().daemon())) {
+            warnings.add(name + ": the listener " + listener
+                    + " is kept, but its clients will need TLS and a certificate from the cluster's CA");
+        }
+        ClusterNode node = host.node();
+        host.replaced().stream()
+                .filter(former -> !former.isRemovable())
+                .forEach(former ->
+                        warnings.add(name + ": " + former.volumeWarning(node == null ? "NEW-NODE-ID" : node.id())));
+    }
+
+    private void checkRemoval(@Nullable ClusterNode node) {
+        ClusterFacts cluster = observed.cluster();
+        if (node != null && cluster != null && !cluster.volumesOf(node).isEmpty()) {
+            problems.add(node.removalProblem(cluster.volumesOf(node)));
         }
     }
 
@@ -178,7 +224,11 @@ public final class ClusterPlanner {
         if (cluster == null) {
             return List.of();
         }
-        Set<String> listed = hosts.stream().map(host -> host.facts().nodeId()).collect(Collectors.toSet());
+        Set<String> listed = new HashSet<>();
+        for (HostPlan host : hosts) {
+            listed.add(host.facts().nodeId());
+            host.replaced().forEach(former -> listed.add(former.node().id()));
+        }
         List<ClusterNode> unlisted = cluster.nodes().stream()
                 .filter(node -> !listed.contains(node.id()))
                 .toList();

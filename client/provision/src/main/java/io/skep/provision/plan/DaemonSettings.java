@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +103,20 @@ public record DaemonSettings(Map<String, @Nullable Object> values, Map<String, @
             hosts.removeIf(host -> host.matches("tcp://.*:" + API_PORT));
             hosts.add("tcp://0.0.0.0:" + API_PORT);
         }
+        daemon.service().tcpListeners().stream()
+                .filter(host -> !host.endsWith(":" + API_PORT))
+                .forEach(hosts::add);
         return List.copyOf(hosts);
+    }
+
+    /** Returns the host's TCP listeners whose clients mutual TLS locks out until they have a new certificate. */
+    static List<String> newlySecuredListeners(DaemonFacts daemon) {
+        if (daemon.settings().flag("tlsverify")) {
+            return List.of();
+        }
+        return Stream.concat(daemon.settings().strings("hosts").stream(), daemon.service().tcpListeners().stream())
+                .filter(host -> host.startsWith("tcp://"))
+                .toList();
     }
 
     /** Returns the keys in which the host's file differs. */

@@ -118,16 +118,18 @@ final class HostChecks {
         if (isBelow(machine.kernel(), 5, 6)) {
             add(host, "kernel " + machine.kernel() + " is too old: Skep needs 5.6 or newer");
         }
-        if (machine.runningUnits().contains("docker") && !machine.runningUnits().contains("skepd")) {
-            add(
-                    host,
-                    "Docker is running; set \"engine: docker\" to keep it, or run: systemctl disable --now docker.socket docker.service");
+        String conflict = machine.docker().conflictWithSkep();
+        if (conflict != null) {
+            add(host, conflict);
         }
     }
 
     private void checkDocker(HostPlan host) {
         DaemonFacts daemon = host.facts().daemon();
-        if (!daemon.isInstalled()) {
+        String unmanaged = host.facts().machine().docker().configurationProblem();
+        if (unmanaged != null) {
+            add(host, unmanaged);
+        } else if (!daemon.isInstalled()) {
             add(host, "Docker Engine is not installed as a service; install it, or set \"engine: skep\"");
         } else if (isBelow(daemon.installation().build(), 20, 10)) {
             add(host, "Docker Engine " + daemon.installation().build() + " is too old: a worker needs 20.10 or newer");

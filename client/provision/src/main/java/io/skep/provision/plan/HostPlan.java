@@ -21,6 +21,7 @@ public record HostPlan(
         InventoryHost host,
         HostFacts facts,
         @Nullable ClusterNode node,
+        List<ReplacedNode> replaced,
         String address,
         List<String> certificateNames,
         DaemonSettings settings,

@@ -5,6 +5,7 @@ import io.skep.provision.host.FirewallRule;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.SkepPackage;
+import io.skep.provision.host.SkepVersion;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
@@ -88,11 +89,16 @@ final class HostPlanner {
                 .toList();
         planConfiguration(host, facts, settings, names, steps);
         planMembership(host, facts, address, founder, steps);
+        List<ReplacedNode> replaced = ReplacedNode.find(facts, observed);
+        replaced.stream()
+                .filter(former -> node == null || former.isRemovable())
+                .forEach(former -> steps.merge(HostStep.REPLACE, former.step(), (one, other) -> one + "; " + other));
         Map<String, String> labels = node == null || steps.containsKey(HostStep.REJOIN) ? Map.of() : node.labels();
         if (!NodeLabels.merge(labels, host.labels()).equals(labels)) {
             steps.put(HostStep.LABELS, "set the labels " + host.labels());
         }
-        return new HostPlan(host, facts, node, address, names, settings, rules, dependencies, skepPackage, steps);
+        return new HostPlan(
+                host, facts, node, replaced, address, names, settings, rules, dependencies, skepPackage, steps);
     }
 
     /**
@@ -144,17 +150,28 @@ final class HostPlanner {
             HostFacts facts, @Nullable SkepPackage file, List<String> dependencies, Map<HostStep, String> steps) {
         DaemonFacts daemon = facts.daemon();
         DaemonFacts.Installation installed = daemon.installation();
-        String name = file == null ? "Skep" : file.path().getFileName() + " (build " + file.build() + ")";
+        String name = file == null
+                ? "Skep"
+                : "Skep " + file.version().text() + " from " + file.path().getFileName();
         String with = dependencies.isEmpty() ? "" : " with " + String.join(", ", dependencies);
         if (installed.interrupted() && installed.canRollBack() && facts.swarm() == null) {
             steps.put(HostStep.ROLL_BACK, "roll back the interrupted upgrade, and try it again");
         } else if (!daemon.isInstalled() || (installed.interrupted() && !installed.canRollBack())) {
             steps.put(HostStep.INSTALL, "install " + name + with);
-        } else if (installed.interrupted() || (file != null && !file.build().equals(installed.build()))) {
+        } else if (installed.interrupted()) {
+            steps.put(HostStep.UPGRADE, "finish the upgrade to " + name + with);
+        } else if (file != null && !file.build().equals(installed.build())) {
+            SkepVersion from = installed.version();
+            SkepVersion to = file.version();
             steps.put(
                     HostStep.UPGRADE,
-                    (installed.interrupted() ? "finish the upgrade" : "upgrade from build " + installed.build())
-                            + " to " + name + with);
+                    "%s from %s to %s (%s)%s"
+                            .formatted(
+                                    to.isOlderThan(from) ? "downgrade" : "upgrade",
+                                    from.textBeside(to),
+                                    to.textBeside(from),
+                                    file.path().getFileName(),
+                                    with));
         } else if (!dependencies.isEmpty()) {
             steps.put(HostStep.DEPENDENCIES, "install " + String.join(", ", dependencies));
         }
@@ -182,8 +199,7 @@ final class HostPlanner {
         boolean stopped = facts.swarm() == null;
         if (!steps.containsKey(HostStep.INSTALL)
                 && (!parts.isEmpty() || daemon.service().restartPending() || stopped)) {
-            parts.add((stopped ? "start " : "restart ")
-                    + (host.runsSkep() ? "skepd" : stopped ? "Docker" : "Docker, which stops its containers"));
+            parts.add((stopped ? "start " : "restart ") + (host.runsSkep() ? "skepd" : "Docker"));
         }
         if (!parts.isEmpty()) {
             steps.put(HostStep.CONFIGURE, String.join("; ", parts));

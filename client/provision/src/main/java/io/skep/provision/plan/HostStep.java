@@ -11,6 +11,7 @@ public enum HostStep {
     INIT,
     JOIN,
     REJOIN,
+    REPLACE,
     PROMOTE,
     DEMOTE,
     LABELS

@@ -10,14 +10,28 @@ echo "certificates $(cd "$CONFIG_DIR/certs" 2>/dev/null && cat ca.pem server-cer
 if [ "$UNIT" = skepd ]; then
   home=$(skep_home)
   [ ! -e "$state/installing" ] || echo "interrupted yes"
+  sed -n 's/^[0-9]\{1,9\}$/feature-level &/p' "$DATA_ROOT/swarm/raft/feature-level" 2>/dev/null || true
   [ -n "$home" ] || exit 0
   echo "home $home"
-  echo "build $(cat "$home/program/current" 2>/dev/null)"
+  build=$(cat "$home/program/current" 2>/dev/null || true)
+  echo "build $build"
+  printf '%s\n' "$home/program/$build"/lib/daemon-*.jar | sed -n 's/.*\/daemon-\([0-9].*\)\.jar$/version \1/p'
   [ ! -d "$home.previous" ] || echo "previous yes"
   [ -s "$home/program/current" ] && systemctl cat skepd.service >/dev/null 2>&1 || echo "interrupted yes"
 elif has dockerd && systemctl cat docker.service >/dev/null 2>&1; then
   echo "build $(dockerd --version | sed 's/.*version \([^ ,]*\).*/\1/')"
   # The command of the unit, without the drop-in that configure.sh writes.
-  systemctl cat docker.service | sed '/^# .*\/zz-skep\.conf$/,/^$/d' | sed -e :a -e '/\\$/{N; s/\\\n/ /; ba}' |
-    sed -n 's/^ExecStart=/command /p' | tail -n 1
+  command=$(systemctl cat docker.service | sed '/^# .*\/zz-skep\.conf$/,/^$/d' | sed -e :a -e '/\\$/{N; s/\\\n/ /; ba}' |
+    sed -n 's/^ExecStart=//p' | tail -n 1)
+  printf 'command %s\n' "$command"
+  # The variables that the command uses.
+  {
+    systemctl show --value -p Environment docker.service | xargs printf '%s\n' || true
+    systemctl show --value -p EnvironmentFiles docker.service | while read -r path; do
+      sed -e :a -e '/\\$/{N; s/\\\n/ /; ba}' "${path% (*}" 2>/dev/null || true
+      echo
+    done
+  } | grep -E '^ *[A-Za-z_0-9]+=' | while IFS=' =' read -r name value; do
+    case $command in *"\$$name"* | *"\${$name}"*) printf 'variable %s=%s\n' "$name" "$value" ;; esac
+  done
 fi

@@ -40,7 +40,8 @@ fi
 
 [ "$(cat "$(skep_home)/program/current")" = "$BUILD" ] || fail "the package did not install build $BUILD"
 
-if ! systemctl --quiet is-active docker.socket || [ -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ]; then
+docker_listens() { systemctl --quiet is-active docker.socket || ss -Hxlp | grep -q '/run/docker.sock .*"dockerd"'; }
+if ! docker_listens || [ -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ]; then
   # The Debian package has restarted the daemon, unless that failed or a policy forbids it.
   if ! systemctl --quiet is-active skepd.service || [ "$(systemctl show --value -p InvocationID skepd.service)" = "$before" ]; then
     restart_daemon || fail "skepd did not start"

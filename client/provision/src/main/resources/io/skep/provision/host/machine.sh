@@ -7,7 +7,11 @@ echo "hostname $(uname -n)"
 echo "architecture $(uname -m)"
 echo "bits $(getconf LONG_BIT 2>/dev/null)"
 echo "kernel $(uname -r)"
-echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null | sed -n 's/^glibc //p')"
+if glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null); then
+  echo "$glibc"
+elif ls /lib/ld-musl-* >/dev/null 2>&1; then
+  echo "glibc musl"
+fi
 echo "os $(sed -n 's/^PRETTY_NAME=//p' /etc/os-release 2>/dev/null | tr -d '"')"
 echo "machine-id $(cat /etc/machine-id 2>/dev/null)"
 echo "ssh $1"
@@ -20,7 +24,8 @@ else
   for address in $(hostname -I 2>/dev/null); do echo "address unknown $address"; done
 fi
 ! has ss || ss -Hltunp | while read -r protocol _ _ _ local _ users; do
-  process=${users#*\"}
+  # The last is the oldest. A child that is being spawned has the socket too, under another name.
+  process=${users##*\(\"}
   echo "listener ${local##*:}/$protocol ${process%%\"*}"
 done
 
@@ -54,5 +59,31 @@ for unit in skepd docker; do
     active | reloading) echo "running $unit" ;;
   esac
 done
+
+# A rootless dockerd, or one in a container, has other namespaces and another socket.
+namespaces() { readlink "/proc/$1/ns/pid" "/proc/$1/ns/user" "/proc/$1/ns/net"; }
+grep -lsx dockerd /proc/[0-9]*/comm | while IFS=/ read -r _ _ pid _; do
+  [ "$(namespaces "$pid")" = "$(namespaces $$)" ] || continue
+  unit=$(grep -so '[^/]*\.service$' "/proc/$pid/cgroup" | tail -n 1)
+  # One that was started manually is in the unit of sshd or cron.
+  case $unit in
+    *docker*) ;;
+    *) [ "$(systemctl show --value -p MainPID "$unit" 2>/dev/null)" = "$pid" ] || unit=$pid ;;
+  esac
+  echo "docker-running $unit"
+done
+{
+  printf '%s\n' docker.service docker.socket
+  grep -lsE '^ExecStart=(.*[/. ])?dockerd( |$)' /etc/systemd/system/*.wants/*.service || true
+} | while read -r path; do
+  unit=${path##*/}
+  # An adoption leaves Docker's units enabled, with a condition that fails.
+  [ ! -e "/etc/systemd/system/$unit.d/zz-skep-adoption.conf" ] || continue
+  if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ] || systemctl --quiet is-active "$unit" 2>/dev/null; then
+    echo "docker-enabled $unit"
+  fi
+done
+[ ! -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ] || echo "beside-docker yes"
+
 # Last, so that the time is as close to the response as possible.
 echo "time $(date +%s)"

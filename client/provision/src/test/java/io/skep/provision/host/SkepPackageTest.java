@@ -33,22 +33,36 @@ final class SkepPackageTest {
             throws IOException {
         try (var deb = new ArArchiveOutputStream(Files.newOutputStream(directory.resolve("skep-arm64.deb")))) {
             add(deb, "debian-binary", "2.0\n".getBytes(UTF_8));
-            add(deb, "control." + format, tar(format, "./control", "Package: skep\nDepends: " + depends + "\n"));
+            add(
+                    deb,
+                    "control." + format,
+                    tar(format, "./control", "Package: skep\nVersion: 0.1.0~7\nDepends: " + depends + "\n"));
             add(deb, "data." + format, tar(format, "./usr/lib/skep/packed/7/lib", ""));
         }
         SkepPackage file = SkepPackage.find(directory).getFirst();
 
-        assertThat(file.build()).isEqualTo("7");
+        assertThat(file.version()).isEqualTo(new SkepVersion("0.1.0-SNAPSHOT", "7"));
         assertThat(file.glibcProblem(installed) != null).isEqualTo(tooOld);
     }
 
     @Test
-    void anArchiveDeclaresNoRequirement(@TempDir Path directory) throws IOException {
-        Files.write(directory.resolve("skep-x64.tar.gz"), tar("tar.gz", "skep/program/7/lib", ""));
+    void readsTheSymbolsOfAnArchive(@TempDir Path directory) throws IOException {
+        Files.write(
+                directory.resolve("skep-x64.tar.gz"),
+                tar(
+                        "tar.gz",
+                        "skep/program/7/java/lib/libjava.so",
+                        "GLIBC_2.38\0GLIBC_2.4",
+                        "skep/program/7/lib/daemon-0.2.0.jar",
+                        "",
+                        "skep/program/7/java/bin/java",
+                        "GLIBC_2.2.5"));
         SkepPackage file = SkepPackage.find(directory).getFirst();
 
-        assertThat(file.build()).isEqualTo("7");
-        assertThat(file.glibcProblem("2.17")).isNull();
+        assertThat(file.version()).isEqualTo(new SkepVersion("0.2.0", "7"));
+        assertThat(file.glibcProblem("2.36")).contains("needs 2.38");
+        assertThat(file.glibcProblem("musl")).contains("needs glibc");
+        assertThat(file.glibcProblem("2.38")).isNull();
     }
 
     private static void add(ArArchiveOutputStream deb, String name, byte[] content) throws IOException {
@@ -57,14 +71,17 @@ final class SkepPackageTest {
         deb.closeArchiveEntry();
     }
 
-    private static byte[] tar(String format, String name, String content) throws IOException {
+    private static byte[] tar(String format, String... namesAndContents) throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (var tar = new TarArchiveOutputStream(format.equals("tar") ? bytes : new GZIPOutputStream(bytes))) {
-            var entry = new TarArchiveEntry(name);
-            entry.setSize(content.length());
-            tar.putArchiveEntry(entry);
-            tar.write(content.getBytes(UTF_8));
-            tar.closeArchiveEntry();
+            for (int i = 0; i < namesAndContents.length; i += 2) {
+                String content = namesAndContents[i + 1];
+                var entry = new TarArchiveEntry(namesAndContents[i]);
+                entry.setSize(content.length());
+                tar.putArchiveEntry(entry);
+                tar.write(content.getBytes(UTF_8));
+                tar.closeArchiveEntry();
+            }
         }
         return bytes.toByteArray();
     }

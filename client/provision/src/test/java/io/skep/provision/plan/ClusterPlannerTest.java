@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
+import io.skep.provision.host.DockerPresence;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.SkepPackage;
+import io.skep.provision.host.SkepVersion;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
@@ -89,14 +91,21 @@ final class ClusterPlannerTest {
                             List.of(),
                             "",
                             Set.of(),
-                            running),
+                            running,
+                            new DockerPresence(
+                                    running.stream()
+                                            .map(unit -> unit + ".service")
+                                            .toList(),
+                                    List.of(),
+                                    false)),
                     new DaemonFacts(
-                            new DaemonFacts.Installation(build, "", false, false),
+                            new DaemonFacts.Installation(build, "0.3.0", 0, "", false, false),
                             new JsonView(settings),
                             new JsonView(managed),
                             new DaemonFacts.TlsFiles("/certs/", "", clientCa, swarmCa),
                             new DaemonFacts.SystemService("", List.of("fd://"), false)),
-                    swarm);
+                    swarm,
+                    List.of());
         }
     }
 
@@ -116,7 +125,8 @@ final class ClusterPlannerTest {
                 facts.put(entry, host.facts());
             }
         }
-        List<SkepPackage> packages = List.of(new SkepPackage(Path.of("skep-amd64.deb"), "deb", "x64", BUILD, ""));
+        List<SkepPackage> packages =
+                List.of(new SkepPackage(Path.of("skep-amd64.deb"), "deb", "x64", new SkepVersion("0.3.0", BUILD), ""));
         return ClusterPlanner.plan(
                 inventory,
                 new Observation(facts, failed, cluster),
@@ -131,10 +141,11 @@ final class ClusterPlannerTest {
                 "root",
                 List.of(nodes).stream()
                         .map(id -> new ClusterNode(
-                                id, id, id.equals("oak"), id.equals("oak"), true, false, true, true, "", Map.of()))
+                                id, id, "", id.equals("oak"), id.equals("oak"), true, false, true, true, "", Map.of()))
                         .toList(),
                 Map.of(Subnet.parse("10.0.0.0/24"), "ingress"),
                 "pinned",
+                Map.of(),
                 JsonView.EMPTY,
                 false);
     }

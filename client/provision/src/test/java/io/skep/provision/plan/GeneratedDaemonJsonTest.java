@@ -45,6 +45,8 @@ final class GeneratedDaemonJsonTest {
             ``                                     | ``                      | settings: {hosts: ['tcp://127.0.0.1:2376']} | ``
             ``                                     | ``                      | settings: {hosts: ['tcp://192.168.1.12:2376']} | hosts: ['tcp://192.168.1.12:2376', 'fd://']
             ``                                     | engine: docker          | sockets: ['npipe://']                    | hosts: ['npipe://', 'tcp://0.0.0.0:2376']
+            ``                                     | engine: docker          | command: 'dockerd -H fd:// -H 127.0.0.1:2375' | hosts: ['fd://', 'tcp://0.0.0.0:2376', 'tcp://127.0.0.1:2375']
+            ``                                     | engine: docker          | command: 'dockerd --host=tcp://172.17.0.1:2376' | ``
             ``                                     | advertise: 192.168.1.12 | node: worker, advertised: 192.168.1.99   | swarm-advertise-addr: eth0
             ``                                     | advertise: 203.0.113.5  | node: worker                             | swarm-advertise-addr: 203.0.113.5
             """)

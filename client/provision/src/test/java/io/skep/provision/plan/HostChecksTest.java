@@ -32,6 +32,8 @@ final class HostChecksTest {
             ``                                       | node: worker, ports: {7946/udp: java}
             ``                                       | routes: [tun0 0.0.0.0/1]
             ``                                       | settings: {bridge: br0, fixed-cidr: 192.168.1.128/25}
+            ``                                       | dockerd: [docker.service], beside: true
+            engine: docker                           | build: 27.0.1, enabled: [docker.service, docker.socket]
             daemon: {engine: none}                   | missingModules: [vxlan]
             engine: docker                           | build: 20.10.0, architecture: armv7l, kernel: 4.19.0
             engine: docker                           | build: 27.0.1, windows: true, systemd: false
@@ -60,7 +62,12 @@ final class HostChecksTest {
             ``             | glibc: '2.36'                            | glibc 2.36 is too old: skep.deb needs 2.38 or newer; upgrade the operating system, or name a package built for it with --package
             ``             | glibc: '2.36', node: worker, build: earlier | glibc 2.36 is too old: skep.deb needs 2.38 or newer; upgrade the operating system, or name a package built for it with --package
             ``             | kernel: 5.5.19                           | kernel 5.5.19 is too old: Skep needs 5.6 or newer
-            ``             | running: [docker]                        | Docker is running; set "engine: docker" to keep it, or run: systemctl disable --now docker.socket docker.service
+            ``             | glibc: musl                              | its C library is musl, but skep.deb needs glibc; use a distribution with glibc, or "engine: docker"
+            ``             | dockerd: [docker.service], enabled: [docker.socket] | Docker is running (docker.service, docker.socket), and Skep needs its socket; set "engine: docker" to keep it, or stop it and its containers: systemctl disable --now docker.service docker.socket
+            ``             | node: worker, enabled: [docker.socket]   | Docker is stopped, but enabled (docker.socket), and Skep needs its socket; set "engine: docker" to keep it, or stop it and its containers: systemctl disable --now docker.socket
+            ``             | dockerd: [snap.docker.dockerd.service]   | Docker is running (snap.docker.dockerd.service), and Skep needs its socket; stop it and its containers: snap stop --disable docker
+            ``             | dockerd: ['812']                         | Docker is running (process 812), and Skep needs its socket; stop it and its containers: kill 812
+            engine: docker | build: 27.0.1, dockerd: [moby.service]   | Docker runs as moby.service, but only docker.service can be configured; replace it with the package docker.io or docker-ce, or leave the host out of the file and use docker swarm join
             engine: docker | ``                                       | Docker Engine is not installed as a service; install it, or set "engine: skep"
             engine: docker | build: 19.03.15                          | Docker Engine 19.03.15 is too old: a worker needs 20.10 or newer
             engine: docker | build: 27.0.1, running: [skepd]          | Skep is running; set "engine: skep", or uninstall it

@@ -5,9 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
+import io.skep.provision.host.DockerPresence;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.MachineFacts;
+import io.skep.provision.host.RunningContainer;
 import io.skep.provision.host.SkepPackage;
+import io.skep.provision.host.SkepVersion;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
@@ -23,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,10 @@ public final class PlanScenario {
     private final Path directory;
     private final List<String> entries = new ArrayList<>();
     private final List<JsonView> facts = new ArrayList<>();
+
+    private final List<JsonView> unlisted = new ArrayList<>();
+    private SkepVersion packaged = new SkepVersion("0.3.0", "current");
+    private PlanOptions options = new PlanOptions(false, false, false);
 
     public PlanScenario(Path directory) {
         this.directory = directory;
@@ -69,6 +77,22 @@ public final class PlanScenario {
         return this;
     }
 
+    /** Adds a node that no host of the file is. */
+    PlanScenario unlistedNode(String observed) throws IOException {
+        unlisted.add(yaml(observed));
+        return this;
+    }
+
+    PlanScenario packaged(SkepVersion version) {
+        packaged = version;
+        return this;
+    }
+
+    PlanScenario options(PlanOptions chosen) {
+        options = chosen;
+        return this;
+    }
+
     /** Plans with further top-level keys of {@code cluster.yaml}. The docker contexts of members exist already. */
     public ClusterPlan plan(String topLevel) throws IOException {
         Inventory inventory = InventoryReader.read(Files.writeString(
@@ -79,7 +103,7 @@ public final class PlanScenario {
         for (int i = 0; i < facts.size(); i++) {
             InventoryHost host = inventory.hosts().get(i);
             JsonView observed = facts.get(i);
-            hosts.put(host, new HostFacts(machine(observed), daemon(observed), swarm(observed)));
+            hosts.put(host, new HostFacts(machine(observed), daemon(observed), swarm(observed), containers(observed)));
             if (observed.has("node")) {
                 String address = "192.168.1." + (11 + i);
                 certificates.put(host.name(), new LocalState.ServerCertificate(Set.of(host.name(), address), "issued"));
@@ -95,29 +119,33 @@ public final class PlanScenario {
                         nodes(),
                         Map.of(Subnet.parse("10.0.0.0/24"), "ingress"),
                         "pinned",
+                        unlisted.stream()
+                                .collect(
+                                        Collectors.toMap(node -> node.text("nodeId"), node -> node.strings("volumes"))),
                         yaml("Location: /backups, KeepLast: 3"),
                         false);
         List<SkepPackage> packages = Stream.of("tar.gz", "deb")
-                .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", "current", "2.38"))
+                .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", packaged, "2.38"))
                 .toList();
         return ClusterPlanner.plan(
                 inventory,
                 new Observation(hosts, Map.of(), cluster),
                 new LocalState(packages, "own"::equals, certificates, contexts, Set.of()),
-                new PlanOptions(false, false, false));
+                options);
     }
 
     public List<ClusterNode> nodes() {
-        return facts.stream()
+        return Stream.concat(facts.stream(), unlisted.stream())
                 .filter(host -> isManager(host) || host.text("node").equals("worker"))
                 .map(host -> new ClusterNode(
                         host.text("nodeId"),
                         host.text("hostname"),
+                        host.text("advertised"),
                         isManager(host),
                         isManager(host),
                         host.text("node").matches("leader|follower"),
                         host.text("node").equals("leader"),
-                        !host.text("node").equals("unreachable"),
+                        !host.text("node").equals("unreachable") && !host.flag("down"),
                         true,
                         "",
                         host.texts("labels")))
@@ -153,7 +181,8 @@ public final class PlanScenario {
                 host.strings("missingPackages"),
                 host.text("firewall"),
                 Set.of(),
-                Set.copyOf(host.strings("running")));
+                Set.copyOf(host.strings("running")),
+                new DockerPresence(host.strings("dockerd"), host.strings("enabled"), host.flag("beside")));
     }
 
     private static List<MachineFacts.LinkSubnet> subnets(List<String> lines) {
@@ -163,10 +192,22 @@ public final class PlanScenario {
                 .toList();
     }
 
+    private static List<RunningContainer> containers(JsonView host) {
+        return host.texts("containers").entrySet().stream()
+                .map(entry ->
+                        new RunningContainer(entry.getKey(), RunningContainer.AfterRestart.valueOf(entry.getValue())))
+                .toList();
+    }
+
     private static DaemonFacts daemon(JsonView host) {
         return new DaemonFacts(
                 new DaemonFacts.Installation(
-                        host.text("build"), host.text("home"), host.flag("interrupted"), host.flag("canRollBack")),
+                        host.text("build"),
+                        host.text("version"),
+                        (int) host.number("level"),
+                        host.text("home"),
+                        host.flag("interrupted"),
+                        host.flag("canRollBack")),
                 host.at("settings"),
                 host.at("managed"),
                 new DaemonFacts.TlsFiles("/certs/", host.text("digest"), host.text("clientCa"), host.text("swarmCa")),

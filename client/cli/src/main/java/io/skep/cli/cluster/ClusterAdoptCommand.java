@@ -105,7 +105,7 @@ final class ClusterAdoptCommand implements Callable<Integer> {
             if (undo) {
                 new AdoptionUndo(hosts, timeout).run(dryRun, confirmation);
             } else {
-                new Adoption(hosts, ClusterPlanOptions.findPackages(packages, options.file()), timeout)
+                new Adoption(hosts, ClusterPlanOptions.supply(terminal, packages, options.file(), progress), timeout)
                         .run(dryRun, confirmation);
             }
         } finally {

@@ -11,6 +11,8 @@ import io.skep.provision.inventory.Inventory;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.PlanOptions;
+import io.skep.provision.release.ClientRelease;
+import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -33,7 +34,7 @@ final class ClusterPlanOptions {
             names = "--package",
             paramLabel = "PATH",
             description = "A package from bin/package, or a directory of them (repeatable; default: those beside the"
-                    + " cluster file, and those that came with or were built for this skep)")
+                    + " cluster file, and those of this skep's release or build)")
     private List<Path> packages = new ArrayList<>();
 
     @Option(names = "--prune", description = "Drain and remove the nodes that are not in the file")
@@ -78,16 +79,22 @@ final class ClusterPlanOptions {
                         terminal.clock(),
                         renew),
                 ClusterOptions.contexts(terminal, inventory.name()),
-                Stream.concat(findPackages(packages, file).stream(), made.stream())
-                        .toList(),
+                supply(terminal, packages, made, file, progress),
                 terminal.environment(),
                 terminal.clock(),
                 timeout);
         return new Provisioner(inventory, hosts, local, new PlanOptions(prune, replaceCa, downgrade), progress);
     }
 
-    /** Reads the named packages, or else those in the default directories for a cluster file. */
-    static List<SkepPackage> findPackages(List<Path> packages, Path file) throws IOException {
+    /** Supplies the named packages, or else those in the default directories and those of the client's release. */
+    static PackageSupply supply(CommandContext terminal, List<Path> packages, Path file, ClusterProgress progress)
+            throws IOException {
+        return supply(terminal, packages, List.of(), file, progress);
+    }
+
+    private static PackageSupply supply(
+            CommandContext terminal, List<Path> packages, List<SkepPackage> made, Path file, ClusterProgress progress)
+            throws IOException {
         List<SkepPackage> found = new ArrayList<>();
         for (Path path : packages.isEmpty() ? defaultDirectories(file) : packages) {
             List<SkepPackage> there = SkepPackage.find(path);
@@ -96,7 +103,10 @@ final class ClusterPlanOptions {
             }
             found.addAll(there);
         }
-        return found;
+        found.addAll(made);
+        Path home = packages.isEmpty() ? home() : null;
+        ClientRelease release = home == null ? null : ClientRelease.read(home, terminal.environment());
+        return new PackageSupply(found, release, progress::note);
     }
 
     /**

@@ -7,7 +7,7 @@ import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.adopt.AdoptionJournal.Phase;
 import io.skep.provision.apply.HostTasks;
-import io.skep.provision.host.SkepPackage;
+import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,11 +25,11 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class Adoption {
     private final AdoptionHosts hosts;
-    private final List<SkepPackage> packages;
+    private final PackageSupply packages;
     private final Duration timeout;
 
     /** Creates an adoption. The timeout applies to each wait for a node or its tasks. */
-    public Adoption(AdoptionHosts hosts, List<SkepPackage> packages, Duration timeout) {
+    public Adoption(AdoptionHosts hosts, PackageSupply packages, Duration timeout) {
         this.hosts = hosts;
         this.packages = packages;
         this.timeout = timeout;

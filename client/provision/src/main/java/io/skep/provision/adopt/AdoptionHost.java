@@ -11,6 +11,7 @@ import io.skep.provision.host.LinuxHost;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
+import io.skep.provision.release.PackageSupply;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -101,10 +102,10 @@ final class AdoptionHost {
      *
      * @param keep whether the package stays on the host for {@link #install}
      */
-    List<AdoptionFinding> check(List<SkepPackage> packages, boolean keep) throws IOException {
+    List<AdoptionFinding> check(PackageSupply packages, boolean keep) throws IOException {
         HostFacts facts = skep.observe();
         skep.api().close();
-        SkepPackage file = SkepPackage.choose(packages, facts);
+        SkepPackage file = packages.choose(facts);
         if (file == null) {
             throw new IOException("there is no Skep package for "
                     + facts.machine().architecture() + "; build one with bin/package, and name it with --package");

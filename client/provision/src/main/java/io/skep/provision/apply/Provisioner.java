@@ -18,6 +18,7 @@ import io.skep.provision.plan.LocalState;
 import io.skep.provision.plan.LostManagers;
 import io.skep.provision.plan.Observation;
 import io.skep.provision.plan.PlanOptions;
+import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ public final class Provisioner {
             ClusterDirectory directory,
             ClusterCertificates certificates,
             DockerContexts contexts,
-            List<SkepPackage> packages,
+            PackageSupply packages,
             Map<String, String> variables,
             InstantSource clock,
             Duration timeout) {}
@@ -78,13 +79,13 @@ public final class Provisioner {
     /** Observes the hosts and returns the plan. Changes nothing. */
     public ClusterPlan plan() throws IOException {
         ClusterCertificates certificates = local.certificates();
+        Observation observed = hosts.observe();
         LocalState state = new LocalState(
-                local.packages(),
+                local.packages().forHosts(observed.hosts()),
                 certificates::isOwnCa,
                 certificates.current(),
                 certificates.hasClient() ? local.contexts().current(certificates.client()) : Map.of(),
                 local.contexts().names(false));
-        Observation observed = hosts.observe();
         ClusterPlan plan = ClusterNameCheck.extend(
                 ClusterPlanner.plan(inventory, observed, state, options),
                 inventory.name(),

@@ -120,17 +120,22 @@ public final class SkepPackage {
                 contents.glibc());
     }
 
+    /** Returns whether a host can install a package of a format. */
+    public static boolean fits(String format, HostFacts facts) {
+        String home = facts.daemon().installation().home();
+        boolean deb = format.equals("deb");
+        return home.isEmpty() ? !deb || facts.machine().apt() : deb != home.equals("/opt/skep");
+    }
+
     /**
      * Returns the package for a host, or null. An existing installation keeps its package format. Prefers the newest
      * version, and then the Debian package.
      */
     public static @Nullable SkepPackage choose(List<SkepPackage> packages, HostFacts facts) {
-        String home = facts.daemon().installation().home();
         SkepPackage best = null;
         for (SkepPackage candidate : packages) {
             boolean deb = candidate.format().equals("deb");
-            boolean fits = home.isEmpty() ? !deb || facts.machine().apt() : deb != home.equals("/opt/skep");
-            if (fits
+            if (fits(candidate.format(), facts)
                     && candidate.architecture().equals(facts.machine().architecture())
                     && (best == null
                             || best.version().isOlderThan(candidate.version())

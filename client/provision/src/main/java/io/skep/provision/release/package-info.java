@@ -1,0 +1,5 @@
+/** Supplies the hosts' packages, from this computer or from the release that the client was installed from. */
+@NullMarked
+package io.skep.provision.release;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,6 @@
 package io.skep.http;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -15,12 +14,10 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
-import java.util.Enumeration;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +31,7 @@ public final class ApiExchange {
     private final byte[] buffer = new byte[1 << 15];
     private @Nullable HttpResponse head;
     private @Nullable IOException readFailure;
+    private @Nullable IOException writeFailure;
     private boolean inputEnded;
     private boolean complete;
 
@@ -41,7 +39,7 @@ public final class ApiExchange {
     public static final class UnreachableException extends IOException {
         private static final long serialVersionUID = 1;
 
-        private UnreachableException(String message) {
+        public UnreachableException(String message) {
             super(message);
         }
     }
@@ -75,7 +73,7 @@ public final class ApiExchange {
         ApiExchange exchange = new ApiExchange(connection);
         exchange.write(request);
         if (!(exchange.next() instanceof HttpResponse response)) {
-            throw exchange.unreachable(exchange.readFailure);
+            throw exchange.unreachable(exchange.readFailure == null ? exchange.writeFailure : exchange.readFailure);
         }
         if (response.decoderResult().isFailure()) {
             throw new UnreachableException("the daemon's response is not HTTP");
@@ -84,7 +82,7 @@ public final class ApiExchange {
         return exchange;
     }
 
-    private void write(FullHttpRequest request) throws UnreachableException {
+    private void write(FullHttpRequest request) {
         http.writeOutbound(request.retainedDuplicate());
         try {
             for (ByteBuf part = http.readOutbound(); part != null; part = http.readOutbound()) {
@@ -97,7 +95,8 @@ public final class ApiExchange {
             connection.output().flush();
         } catch (IOException e) {
             http.releaseOutbound();
-            throw unreachable(e);
+            // The daemon may have rejected the request before its end; the response says why.
+            writeFailure = e;
         }
     }
 
@@ -135,7 +134,7 @@ public final class ApiExchange {
             part = http.readInbound();
         }
         if (part instanceof LastHttpContent last && head != null && status() != 101) {
-            complete = last.decoderResult().isSuccess();
+            complete = last.decoderResult().isSuccess() && readFailure == null;
             inputEnded |= !complete;
         }
         return part;
@@ -161,48 +160,48 @@ public final class ApiExchange {
             }
             body.writeBytes(bytes);
         }
+        requireComplete();
+        return body.toByteArray();
+    }
+
+    private void requireComplete() throws IOException {
         if (!complete) {
             throw new IOException("the daemon's response is incomplete", readFailure);
         }
-        return body.toByteArray();
     }
 
     /** Returns whether the response has been read to its end and the daemon keeps the connection open. */
     public boolean isReusable() {
-        return complete && !inputEnded && HttpUtil.isKeepAlive(head());
+        return complete && !inputEnded && writeFailure == null && HttpUtil.isKeepAlive(head());
     }
 
-    /** Returns a body of any size as a stream. A truncated body ends early, without an error. */
+    /** Returns a body of any size as a stream. Reading fails at the end of a truncated body. */
     public InputStream bodyStream() {
-        return new SequenceInputStream(new BodyParts(this));
+        return new Body();
     }
 
-    // SequenceInputStream requires an Enumeration.
-    @SuppressWarnings("JdkObsolete")
-    private static final class BodyParts implements Enumeration<InputStream> {
-        private final ApiExchange exchange;
-        private @Nullable HttpContent next;
+    private final class Body extends InputStream {
+        private ByteArrayInputStream part = new ByteArrayInputStream(new byte[0]);
 
-        BodyParts(ApiExchange exchange) {
-            this.exchange = exchange;
+        private InputStream current() throws IOException {
+            while (part.available() == 0 && next() instanceof HttpContent content) {
+                part = new ByteArrayInputStream(ByteBufUtil.getBytes(content.content()));
+                content.release();
+            }
+            if (part.available() == 0) {
+                requireComplete();
+            }
+            return part;
         }
 
         @Override
-        public boolean hasMoreElements() {
-            if (next == null && exchange.next() instanceof HttpContent part) {
-                next = part;
-            }
-            return next != null;
+        public int read() throws IOException {
+            return current().read();
         }
 
         @Override
-        public InputStream nextElement() {
-            HttpContent part = hasMoreElements() ? next : null;
-            if (part == null) {
-                throw new NoSuchElementException();
-            }
-            next = null;
-            return new ByteBufInputStream(part.content(), true);
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            return length == 0 ? 0 : current().read(bytes, offset, length);
         }
     }
 }

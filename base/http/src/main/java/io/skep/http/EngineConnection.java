@@ -24,9 +24,10 @@ public interface EngineConnection extends AutoCloseable {
 
     InputStream input();
 
+    /** Returns the stream to the daemon. Closing it leaves the input open. */
     OutputStream output();
 
-    /** Returns false if the connection is known to be closed. */
+    /** Returns false if the connection is known to be closed. Call it only between exchanges. */
     boolean isOpen();
 
     /** Returns why the daemon is unreachable, or an empty string. Call it after the input has ended without data. */
@@ -41,12 +42,15 @@ public interface EngineConnection extends AutoCloseable {
                 close();
             }
         });
+        String late = "no response within " + timeout.toSeconds() + " s";
         try {
             T result = exchange.run();
             if (!expired.complete(false)) {
-                throw new InterruptedIOException("no response within " + timeout.toSeconds() + " s");
+                throw new InterruptedIOException(late);
             }
             return result;
+        } catch (ApiExchange.UnreachableException e) {
+            throw expired.complete(false) ? e : new ApiExchange.UnreachableException(late);
         } finally {
             expired.complete(false);
         }

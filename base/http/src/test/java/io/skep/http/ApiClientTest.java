@@ -79,6 +79,16 @@ class ApiClientTest {
     }
 
     @Test
+    void replacesAConnectionThatTheDaemonHasClosed() throws IOException {
+        try (ApiClient api = client(Duration.ofHours(1))) {
+            api.get("/a");
+            accepted.getLast().shutdownOutput();
+            assertThat(api.post("/a", Map.of()).text("ID")).isEqualTo("a");
+        }
+        assertThat(accepted).hasSize(2);
+    }
+
+    @Test
     void reconnectsAfterATimeout() throws IOException {
         try (ApiClient api = client(Duration.ofHours(1))) {
             api.get("/a");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -88,6 +89,34 @@ class ApiExchangeTest {
         assertThatThrownBy(() -> get().readBody(4))
                 .isInstanceOf(IOException.class)
                 .hasMessage(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Content-Length: 4;;ab", "Transfer-Encoding: chunked;;1;a;", "Transfer-Encoding: chunked;;z;"})
+    void aTruncatedStreamFails(String lines) throws IOException {
+        respond(OK + lines.replace(";", "\r\n"));
+        daemon.shutdownOutput();
+
+        assertThatThrownBy(() -> get().bodyStream().readAllBytes()).hasMessage("the daemon's response is incomplete");
+    }
+
+    @Test
+    void readsARejectionThatPrecedesTheEndOfTheRequest() throws IOException {
+        respond("HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n");
+        daemon.close();
+
+        assertThat(ApiExchange.send(client, "POST", "/a", "text/plain", new byte[1])
+                        .status())
+                .isEqualTo(413);
+    }
+
+    @Test
+    void closingTheOutputLeavesTheInputOpen() throws IOException {
+        client.output().close();
+        assertThat(daemon.read(ByteBuffer.allocate(1))).isNegative();
+        respond("a");
+
+        assertThat(client.input().read()).isEqualTo('a');
     }
 
     private void respond(String text) throws IOException {

@@ -1,9 +1,11 @@
 package io.skep.cli;
 
+import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -61,6 +63,14 @@ final class GlobalOptions {
                 }
             }
         }
+    }
+
+    /** Binds the daemon clients among a command's mixins to its context. */
+    static void bindClients(CommandSpec command, CommandContext terminal) {
+        if (command.userObject() instanceof DaemonClient client) {
+            client.bind(terminal);
+        }
+        command.mixins().values().forEach(mixin -> bindClients(mixin, terminal));
     }
 
     private static void pass(String name, String value, CommandLine command) {

@@ -89,6 +89,8 @@ public final class Main implements Runnable {
                 .setAllowSubcommandsAsOptionParameters(true)
                 .setExecutionStrategy(parsed -> {
                     GlobalOptions.passToSubcommand(parsed);
+                    GlobalOptions.bindClients(
+                            parsed.asCommandLineList().getLast().getCommandSpec(), terminal);
                     return failures.execute(parsed);
                 })
                 .setParameterExceptionHandler(failures::reportUsageError)

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends requests to the daemon over a connection pool. Each connection costs a process, so up to {@value #IDLE_MAX}
- * idle ones are reused for GET requests. Other requests get a new connection, because they must not be retried if an
- * idle one turns out to be closed.
+ * Sends requests to the daemon over a connection pool. A connection may cost a TLS or ssh handshake, so up to
+ * {@value #IDLE_MAX} idle ones are reused for GET requests. Other requests get a new connection, because they must not
+ * be retried if an idle one turns out to be closed.
  */
 final class EngineConnectionPool implements AutoCloseable {
     static final int IDLE_MAX = 6;

@@ -358,7 +358,7 @@ public final class AccessCommand implements Runnable {
         private JsonOnlyOption format = new JsonOnlyOption();
 
         @Mixin
-        private DaemonClient daemon = new DaemonClient();
+        private DaemonClient daemon = DaemonClient.forOneNode();
 
         @Option(
                 names = "--user",

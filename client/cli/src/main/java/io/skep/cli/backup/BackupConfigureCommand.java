@@ -2,8 +2,8 @@ package io.skep.cli.backup;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.skep.cli.backup;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.skep.cli.backup;
 import static io.skep.cli.engine.JsonFields.text;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
 import io.skep.cli.volume.VolumeCommand;
 import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;

@@ -7,10 +7,10 @@ import io.skep.backup.file.age.AgePassphrase;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
 import io.skep.cli.registry.RegistryRestoreCommand;
 import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
@@ -49,7 +49,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private FormatOption format = new FormatOption();
 
     @Mixin
-    private DaemonClient daemon = new DaemonClient();
+    private DaemonClient daemon = DaemonClient.forOneNode();
 
     @Mixin
     private BackupKeyOptions keys = new BackupKeyOptions();

@@ -1,20 +1,18 @@
 package io.skep.cli.engine;
 
+import io.skep.cli.command.CommandContext;
 import io.skep.http.ApiClient;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options {@code --host} and {@code --context}, and the API client for the daemon that they select.
- *
- * <p>The connection is made by {@code docker system dial-stdio}, so contexts, {@code DOCKER_HOST}, TLS and ssh work as
- * they do for docker and need no extra setup.
- */
+/** The options {@code --host} and {@code --context}, and the API client for the daemon that they select. */
 public final class DaemonClient {
 
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
@@ -22,7 +20,7 @@ public final class DaemonClient {
     @Option(
             names = {"-H", "--host"},
             paramLabel = "HOST",
-            description = "Daemon socket to connect to (default: the one that docker uses)")
+            description = "Daemon to connect to: unix://PATH, tcp://HOST:PORT or ssh://USER@HOST")
     private @Nullable String host;
 
     @Option(
@@ -30,6 +28,10 @@ public final class DaemonClient {
             paramLabel = "CONTEXT",
             description = "Docker context to use")
     private @Nullable String context;
+
+    private CommandContext terminal = CommandContext.system();
+    private boolean failsOver = true;
+    private @Nullable FailoverDialer dialer;
 
     /** Creates a mixin whose options picocli sets. */
     public DaemonClient() {}
@@ -43,6 +45,28 @@ public final class DaemonClient {
         this.context = context;
     }
 
+    public DaemonClient(CommandContext terminal, @Nullable String host, @Nullable String context) {
+        this(host, context);
+        this.terminal = terminal;
+    }
+
+    /** Creates the mixin of a command about the node that it connects to, which no other manager can replace. */
+    public static DaemonClient forOneNode() {
+        DaemonClient client = new DaemonClient();
+        client.disableFailover();
+        return client;
+    }
+
+    /** Uses only the selected daemon. Call it before the first connection. */
+    public void disableFailover() {
+        failsOver = false;
+    }
+
+    /** Gives a mixin the environment and streams of its command, before that runs. */
+    public void bind(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
     /** Returns a client that opens a connection for each request, and therefore needs no closing. */
     public ApiClient api() {
         return new ApiClient(
@@ -51,28 +75,33 @@ public final class DaemonClient {
 
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
-        return new DialStdioConnection(dial());
+        return dialer().dial();
     }
 
-    /** Returns the command line that runs the docker CLI against the same daemon. */
-    public List<String> docker(List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of("docker"));
-        if (host != null) {
-            command.addAll(List.of("--host", host));
-        }
-        if (context != null) {
-            command.addAll(List.of("--context", context));
-        }
+    /**
+     * Returns the command line that runs the docker CLI against the same daemon. The client no longer fails over
+     * afterwards, because another manager may have an older image with the tag of a build.
+     */
+    public List<String> docker(List<String> arguments) throws IOException {
+        List<String> command = new ArrayList<>();
+        command.add(new ClientPrograms(terminal.environment()).find("docker", "to build images"));
+        command.addAll(dialer().pin().dockerOptions());
         command.addAll(arguments);
         return command;
     }
 
-    private Process dial() throws IOException {
-        try {
-            return new ProcessBuilder(docker(List.of("system", "dial-stdio"))).start();
-        } catch (IOException e) {
-            throw new IOException("failed to run the docker CLI, which is required to connect to the daemon;"
-                    + " install it, or link Skep's packaging/docker to /usr/bin/docker");
+    private synchronized FailoverDialer dialer() throws IOException {
+        if (dialer == null) {
+            Consumer<String> notices = line -> terminal.err().println("skep: " + line);
+            DockerConfigDirectory config = DockerConfigDirectory.of(terminal.environment());
+            DaemonEndpoint selected = new DaemonSelector(
+                            terminal.environment(), config, new LocalSockets(Path.of("/")), notices)
+                    .select(host, context);
+            dialer = new FailoverDialer(
+                    failsOver ? config.withOtherManagers(selected) : List.of(selected),
+                    new ClientPrograms(terminal.environment()),
+                    notices);
         }
+        return dialer;
     }
 }

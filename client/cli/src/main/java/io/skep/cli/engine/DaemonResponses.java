@@ -5,6 +5,7 @@ import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 
 /** Parses the daemon's responses, and words its errors for the command line. */
 public final class DaemonResponses implements ApiClient.Decoder {
@@ -28,7 +29,9 @@ public final class DaemonResponses implements ApiClient.Decoder {
         try {
             message = JsonView.read(body).text("message");
         } catch (IOException _) {
-            message = invalidJson(status);
+            message = new String(body, StandardCharsets.UTF_8).contains("HTTP request to an HTTPS server")
+                    ? "the daemon requires TLS; use a context, or set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH"
+                    : invalidJson(status);
         }
         if (status == 404 && message.equals("page not found")) {
             message = "the daemon does not support this request: it is not Skep, or an older version";

@@ -1,52 +1,68 @@
 package io.skep.cli.engine;
 
 import io.skep.http.EngineConnection;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 
-/** An API connection over the standard input and output of {@code docker system dial-stdio}. */
+/** An API connection over the standard input and output of {@code docker system dial-stdio}, usually behind ssh. */
 final class DialStdioConnection implements EngineConnection {
-    private static final String DIAL_FAILURE = "failed to open the raw stream connection: ";
+    private static final int ERROR_BYTES_MAX = 16 << 10;
 
-    private final Process docker;
+    /** A process that ssh has started may keep standard error open. */
+    private static final Duration ERROR_WAIT = Duration.ofSeconds(2);
 
-    DialStdioConnection(Process docker) {
-        this.docker = docker;
+    private final Process process;
+    private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
+    private final Thread errorReader;
+
+    DialStdioConnection(Process process) {
+        this.process = process;
+        this.errorReader = Thread.ofPlatform().daemon().start(() -> collect(process, errors));
+    }
+
+    private static void collect(Process process, ByteArrayOutputStream errors) {
+        try (InputStream in = process.getErrorStream()) {
+            for (int next = in.read(); next >= 0; next = in.read()) {
+                if (errors.size() < ERROR_BYTES_MAX) {
+                    errors.write(next);
+                }
+            }
+        } catch (IOException _) {
+            // The connection was closed.
+        }
     }
 
     @Override
     public InputStream input() {
-        return docker.getInputStream();
+        return process.getInputStream();
     }
 
     @Override
     public OutputStream output() {
-        return docker.getOutputStream();
+        return process.getOutputStream();
     }
 
     @Override
     public boolean isOpen() {
-        return docker.isAlive();
+        return process.isAlive();
     }
 
     @Override
     public String errorOutput() {
         try {
-            String output = new String(docker.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return output.startsWith(DIAL_FAILURE)
-                    ? "failed to connect to the daemon: " + output.substring(DIAL_FAILURE.length())
-                            + "; on its host, run \"systemctl status skepd\" and \"skep doctor\", or name another"
-                            + " manager with --context or --host"
-                    : output;
-        } catch (IOException e) {
-            return "";
+            var _ = errorReader.join(ERROR_WAIT);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
         }
+        return errors.toString(StandardCharsets.UTF_8).strip();
     }
 
     @Override
     public void close() {
-        docker.destroy();
+        process.destroy();
     }
 }

@@ -1,14 +1,10 @@
 package io.skep.cli.engine;
 
-import io.netty.buffer.ByteBufUtil;
-import io.netty.handler.codec.http.HttpContent;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiRequest;
 import io.skep.http.EngineConnection;
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -24,9 +20,9 @@ public final class LogStream {
         try (EngineConnection connection = daemon.connect()) {
             ApiExchange exchange = daemon.api().stream(connection, ApiRequest.get(path));
             if (exchange.head().headers().get("Content-Type", "").endsWith("multiplexed-stream")) {
-                printFrames(new DataInputStream(new Body(exchange)), out, err);
+                printFrames(new DataInputStream(exchange.bodyStream()), out, err);
             } else {
-                new InputStreamReader(new Body(exchange), StandardCharsets.UTF_8).transferTo(out);
+                new InputStreamReader(exchange.bodyStream(), StandardCharsets.UTF_8).transferTo(out);
             }
             out.flush();
         }
@@ -39,33 +35,6 @@ public final class LogStream {
             PrintWriter target = stream == STDOUT ? out : err;
             target.print(new String(body.readNBytes(body.readInt()), StandardCharsets.UTF_8));
             target.flush();
-        }
-    }
-
-    private static final class Body extends InputStream {
-        private final ApiExchange exchange;
-        private ByteArrayInputStream part = new ByteArrayInputStream(new byte[0]);
-
-        Body(ApiExchange exchange) {
-            this.exchange = exchange;
-        }
-
-        private InputStream current() {
-            while (part.available() == 0 && exchange.next() instanceof HttpContent content) {
-                part = new ByteArrayInputStream(ByteBufUtil.getBytes(content.content()));
-                content.release();
-            }
-            return part;
-        }
-
-        @Override
-        public int read() throws IOException {
-            return current().read();
-        }
-
-        @Override
-        public int read(byte[] buffer, int offset, int length) throws IOException {
-            return current().read(buffer, offset, length);
         }
     }
 }

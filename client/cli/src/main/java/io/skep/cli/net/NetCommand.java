@@ -61,7 +61,7 @@ public final class NetCommand implements Runnable {
         private FormatOption format = new FormatOption();
 
         @Mixin
-        private DaemonClient daemon = new DaemonClient();
+        private DaemonClient daemon = DaemonClient.forOneNode();
 
         @Option(
                 names = "--wait",

@@ -1,9 +1,9 @@
 package io.skep.cli.registry;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Instant;

@@ -3,6 +3,7 @@ package io.skep.cli.stack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.ClientPrograms;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.ByteSizes;
 import io.skep.common.ControlCharacters;
@@ -18,7 +19,6 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class StackClusterOptions {
     @Option(
             names = {"-H", "--host"},
             paramLabel = "HOST",
-            description = "Daemon socket to connect to (default: the one that docker uses)")
+            description = "Daemon to connect to: unix://PATH, tcp://HOST:PORT or ssh://USER@HOST")
     private @Nullable String host;
 
     @Option(names = "--context", paramLabel = "CONTEXT", description = "Docker context to use")
@@ -56,6 +56,8 @@ final class StackClusterOptions {
             description = "Largest file or directory to ship to the cluster (default: 1g)")
     private long shipBytesMax = ShippingOptions.DEFAULT_BYTES_MAX;
 
+    private @Nullable DaemonClient daemon;
+
     static final class SizeConverter implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
@@ -67,8 +69,16 @@ final class StackClusterOptions {
         }
     }
 
-    StackApi connect() {
-        return new StackApi(new DaemonClient(host, context)::connect);
+    StackApi connect(CommandContext terminal) {
+        return new StackApi(daemon(terminal)::connect);
+    }
+
+    /** Requests and builds share one client, so that they reach the same manager. */
+    private DaemonClient daemon(CommandContext terminal) {
+        if (daemon == null) {
+            daemon = new DaemonClient(terminal, host, context);
+        }
+        return daemon;
     }
 
     StackPlanner planner(StackApi api, StackModel stack, CommandContext terminal, Diagnostics diagnostics) {
@@ -87,19 +97,20 @@ final class StackClusterOptions {
             return plan;
         }
         StackBuilds.DockerRunner docker =
-                (arguments, environment, input) -> docker(arguments, environment, input, terminal.err());
+                (arguments, environment, input) -> docker(arguments, environment, input, terminal);
         return planner.plan(new StackBuilds(api, docker, diagnostics, terminal.err()::println).build(stack));
     }
 
-    private int docker(List<String> arguments, Map<String, String> environment, String input, PrintWriter output)
+    private int docker(List<String> arguments, Map<String, String> environment, String input, CommandContext terminal)
             throws IOException, InterruptedException {
-        ProcessBuilder command =
-                new ProcessBuilder(new DaemonClient(host, context).docker(arguments)).redirectErrorStream(true);
+        ProcessBuilder command = new ClientPrograms(terminal.environment())
+                .process(daemon(terminal).docker(arguments))
+                .redirectErrorStream(true);
         command.environment().putAll(environment);
         Process process = command.start();
         try {
             Thread copier = Thread.ofVirtual()
-                    .start(() -> process.inputReader(UTF_8).lines().forEach(output::println));
+                    .start(() -> process.inputReader(UTF_8).lines().forEach(terminal.err()::println));
             try (OutputStream in = process.getOutputStream()) {
                 in.write(input.getBytes(UTF_8));
             } catch (IOException e) {

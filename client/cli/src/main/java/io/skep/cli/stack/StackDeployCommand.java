@@ -52,7 +52,7 @@ final class StackDeployCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (StackApi api = cluster.connect()) {
+        try (StackApi api = cluster.connect(terminal)) {
             StackPlan plan = StackFindings.report(terminal.err(), diagnostics -> {
                 StackModel stack = files.convert(api, terminal.environment(), diagnostics);
                 return noBuild

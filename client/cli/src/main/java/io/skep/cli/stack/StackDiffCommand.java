@@ -59,7 +59,7 @@ final class StackDiffCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         Comparison comparison;
-        try (StackApi api = cluster.connect()) {
+        try (StackApi api = cluster.connect(terminal)) {
             comparison = StackFindings.report(terminal.err(), diagnostics -> {
                 ComposeProject project = files.load(terminal.environment(), diagnostics);
                 StackModel stack = files.convert(project, StackPlanner.deployed(api, project.name()), diagnostics);

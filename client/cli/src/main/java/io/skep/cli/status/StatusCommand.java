@@ -7,10 +7,8 @@ import static io.skep.cli.engine.JsonFields.texts;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.ManagerContexts;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
-import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -55,30 +53,13 @@ public final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = fetch();
+        JsonView status = daemon.api().get(PATH);
         if (format.isJson()) {
             terminal.printJson(status);
         } else {
             print(status, all, terminal.out());
         }
         return status.flag("Healthy") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
-    }
-
-    /** Queries the cluster's other managers if the chosen one does not respond. */
-    private JsonView fetch() throws IOException {
-        try {
-            return daemon.api().get(PATH);
-        } catch (ApiExchange.UnreachableException failure) {
-            for (String context : ManagerContexts.otherThan(daemon)) {
-                terminal.err().println("No response; trying the context " + context + ".");
-                try {
-                    return new DaemonClient(null, context).api().get(PATH);
-                } catch (IOException e) {
-                    terminal.err().println(context + ": " + e.getMessage());
-                }
-            }
-            throw failure;
-        }
     }
 
     static void print(JsonView status, boolean all, PrintWriter out) {

@@ -66,6 +66,10 @@ final class VolumeImportCommand implements Callable<Integer> {
             throw new IOException(
                     "\"" + directory + "\" is not a directory on this computer; for one on a node, add --node NODE");
         }
+        if (node.isEmpty() && target.isEmpty()) {
+            // A new volume is pinned to the manager that receives it.
+            options.daemon().disableFailover();
+        }
         String path = VolumeCommand.path(name) + "/import";
         String query = node.isEmpty() ? "?node=" + ApiRequest.encode(target) : options.queryOn(node);
         String receipt;

@@ -2,10 +2,10 @@ package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.ResponseText;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.ResponseText;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.List;

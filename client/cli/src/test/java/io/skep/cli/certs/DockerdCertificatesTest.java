@@ -1,9 +1,11 @@
 package io.skep.cli.certs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.cli.Main;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -156,6 +159,36 @@ class DockerdCertificatesTest {
         assertThat(bash(temporary, "docker --context engine version --format '{{.Server.Version}}'"))
                 .as("with a renewed client")
                 .matches("\\d+\\..*");
+    }
+
+    @Test
+    void skepConnectsWithDockersVariablesAndContexts() throws Exception {
+        Path client = certificates().resolve("machines/engine/client");
+        String host = "tcp://127.0.0.1:" + port;
+        Map<String, String> verify = Map.of("DOCKER_TLS_VERIFY", "1", "DOCKER_CERT_PATH", client.toString());
+        bash(
+                client,
+                "docker context import engine engine.dockercontext; docker context create unverified --docker host="
+                        + host + ",cert=cert.pem,key=key.pem,skip-tls-verify=true");
+
+        assertThat(daemonOs(host, verify)).isEqualTo("linux");
+        assertThat(daemonOs(null, Map.of("DOCKER_CONTEXT", "engine"))).isEqualTo("linux");
+        assertThat(daemonOs(null, Map.of("DOCKER_CONTEXT", "unverified"))).isEqualTo("linux");
+        assertThatThrownBy(() -> daemonOs(host, Map.of("DOCKER_TLS", "1"))).hasMessageContaining("cert.pem");
+
+        certsIn(temporary.resolve("other"), "init");
+        Files.copy(temporary.resolve("other/ca.pem"), client.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
+        assertThatThrownBy(() -> daemonOs(host, verify)).hasMessageContaining("unknown CA");
+        assertThat(daemonOs(host, Map.of("DOCKER_TLS", "1", "DOCKER_CERT_PATH", client.toString())))
+                .isEqualTo("linux");
+    }
+
+    private String daemonOs(@Nullable String host, Map<String, String> variables) throws IOException {
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("DOCKER_CONFIG", temporary.resolve("config").toString());
+        PrintWriter out = new PrintWriter(Writer.nullWriter());
+        CommandContext terminal = new CommandContext(out, out, environment, InstantSource.system(), _ -> new char[0]);
+        return new DaemonClient(terminal, host, null).api().get("/version").text("Os");
     }
 
     @Test

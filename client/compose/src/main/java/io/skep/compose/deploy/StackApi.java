@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** The API client of {@code skep stack}. It reuses its connection, because each new one starts a process. */
+/**
+ * The API client of {@code skep stack}. It reuses its connection, because a new one may need a TLS or ssh handshake.
+ */
 public final class StackApi extends ApiClient {
     private static final int UPDATE_ATTEMPTS_MAX = 10;
 

@@ -26,7 +26,7 @@ public final class SkepCli {
 
     private SkepCli() {}
 
-    /** Runs a command as a process, so that the docker CLI of a build inherits the variables. */
+    /** Runs a command as a process. */
     public static Shell.Result runProcess(Duration timeout, Map<String, String> variables, List<String> arguments) {
         List<String> command = new ArrayList<>(arguments);
         command.addFirst(System.getProperty("skep.home") + "/bin/skep");

@@ -1,6 +1,6 @@
-package io.skep.cli.command;
+package io.skep.cli.engine;
 
-import io.skep.cli.engine.JsonFields;
+import io.skep.cli.command.CommandContext;
 import io.skep.common.JsonView;
 
 /** Formats the fields that the responses of several command groups share. */

@@ -1,0 +1,112 @@
+package io.skep.cli.engine;
+
+import io.skep.certs.CredentialException;
+import io.skep.certs.tls.TlsIdentity;
+import io.skep.certs.tls.TlsMaterial;
+import io.skep.certs.x509.Certificates;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client side of TLS, with {@code ca.pem}, {@code cert.pem} and {@code key.pem} from one directory. Thread-safe.
+ */
+final class DaemonTls {
+    /** What the daemon's certificate is verified against. */
+    enum Verification {
+        NONE,
+        CA_FILE,
+        PUBLIC_ROOTS
+    }
+
+    private final Path directory;
+    private final Verification verification;
+    private @Nullable SSLSocketFactory factory;
+    private List<Long> loadedTimes = List.of();
+
+    DaemonTls(Path directory, Verification verification) {
+        this.directory = directory;
+        this.verification = verification;
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    Verification verification() {
+        return verification;
+    }
+
+    /** Runs the handshake on a connected socket. */
+    Socket handshake(Socket transport, String host) throws IOException {
+        SSLSocket socket = (SSLSocket) factory().createSocket(transport, host, transport.getPort(), true);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        socket.setSSLParameters(parameters);
+        socket.startHandshake();
+        return socket;
+    }
+
+    /** Reloads changed files, because the dashboard may run for longer than a certificate is valid. */
+    private synchronized SSLSocketFactory factory() throws IOException {
+        List<Long> times = Stream.of("ca.pem", "cert.pem", "key.pem")
+                .map(name -> directory.resolve(name).toFile().lastModified())
+                .toList();
+        if (factory == null || !times.equals(loadedTimes)) {
+            try {
+                SSLContext context = SSLContext.getInstance("TLS");
+                context.init(keyManagers(), trustManagers(), null);
+                factory = context.getSocketFactory();
+                loadedTimes = times;
+            } catch (CredentialException | GeneralSecurityException e) {
+                throw new SSLException(e.getMessage());
+            }
+        }
+        return factory;
+    }
+
+    private KeyManager[] keyManagers() throws CredentialException {
+        Path certificate = directory.resolve("cert.pem");
+        Path key = directory.resolve("key.pem");
+        if (Files.notExists(certificate) || Files.notExists(key)) {
+            return new KeyManager[0];
+        }
+        return new KeyManager[] {
+            new TlsIdentity(TlsMaterial.load(null, certificate, key), InstantSource.system()).keyManager()
+        };
+    }
+
+    private TrustManager[] trustManagers() throws CredentialException, GeneralSecurityException, IOException {
+        if (verification == Verification.NONE) {
+            return new TrustManager[] {TlsIdentity.unverifiedServerTrust()};
+        }
+        KeyStore roots = null;
+        if (verification == Verification.CA_FILE) {
+            Path file = directory.resolve("ca.pem");
+            roots = KeyStore.getInstance(KeyStore.getDefaultType());
+            roots.load(null, null);
+            for (X509Certificate root : Certificates.parse(TlsMaterial.read(file), file.toString())) {
+                roots.setCertificateEntry("root-" + roots.size(), root);
+            }
+        }
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(roots);
+        return trust.getTrustManagers();
+    }
+}

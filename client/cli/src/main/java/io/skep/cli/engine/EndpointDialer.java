@@ -1,0 +1,116 @@
+package io.skep.cli.engine;
+
+import io.skep.http.ApiExchange;
+import io.skep.http.EngineConnection;
+import io.skep.http.SocketEngineConnection;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
+
+/** Opens a connection to one endpoint. Thread-safe. */
+final class EndpointDialer {
+    private static final int KEEPALIVE_SECONDS = 15;
+    private static final int PING_BYTES_MAX = 64 << 10;
+
+    /** Leaves time to answer a prompt of ssh. */
+    private static final int LOGIN_TIMEOUT_FACTOR = 6;
+
+    private final ClientPrograms programs;
+    private final Duration timeout;
+
+    EndpointDialer(ClientPrograms programs, Duration timeout) {
+        this.programs = programs;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Connects, and pings the daemon over TLS and ssh, where a failed login shows only at the first read.
+     *
+     * @param alwaysPing detects a hung daemon, for which the kernel still accepts connections
+     */
+    EngineConnection dial(DaemonAddress address, DaemonEndpoint endpoint, boolean alwaysPing) throws IOException {
+        EngineConnection connection = open(address, endpoint);
+        boolean process = connection instanceof DialStdioConnection;
+        if (!alwaysPing && !process && endpoint.tls() == null) {
+            return connection;
+        }
+        boolean reusable = false;
+        try {
+            reusable = connection.within(process ? timeout.multipliedBy(LOGIN_TIMEOUT_FACTOR) : timeout, () -> {
+                ApiExchange ping = ApiExchange.send(connection, "GET", "/_ping", "", new byte[0]);
+                var _ = ping.readBody(PING_BYTES_MAX);
+                return ping.isReusable();
+            });
+        } finally {
+            if (!reusable) {
+                connection.close();
+            }
+        }
+        return reusable ? connection : open(address, endpoint);
+    }
+
+    private EngineConnection open(DaemonAddress address, DaemonEndpoint endpoint) throws IOException {
+        return switch (address) {
+            case DaemonAddress.UnixSocket unix -> SocketEngineConnection.open(unix.path());
+            case DaemonAddress.Tcp tcp -> openTcp(tcp, endpoint.tls());
+            case DaemonAddress.OverSsh ssh ->
+                start("ssh", List.of("-o", "ConnectTimeout=" + timeout.toSeconds(), "-T"), ssh.arguments());
+            case DaemonAddress.NamedPipe _ ->
+                start("docker", endpoint.dockerOptions(), List.of("system", "dial-stdio"));
+        };
+    }
+
+    private EngineConnection start(String program, List<String> options, List<String> arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(programs.find(program, "for this address")));
+        command.addAll(options);
+        command.addAll(arguments);
+        return new DialStdioConnection(programs.process(command).start());
+    }
+
+    private EngineConnection openTcp(DaemonAddress.Tcp address, @Nullable DaemonTls tls) throws IOException {
+        Socket transport = connect(address);
+        try {
+            transport.setTcpNoDelay(true);
+            // Ends a request whose host has lost power.
+            transport.setKeepAlive(true);
+            for (var option : List.of(ExtendedSocketOptions.TCP_KEEPIDLE, ExtendedSocketOptions.TCP_KEEPINTERVAL)) {
+                if (transport.supportedOptions().contains(option)) {
+                    transport.setOption(option, KEEPALIVE_SECONDS);
+                }
+            }
+            if (tls == null) {
+                return SocketEngineConnection.watching(transport, transport);
+            }
+            transport.setSoTimeout((int) timeout.toMillis());
+            Socket secured = tls.handshake(transport, address.host());
+            transport.setSoTimeout(0);
+            return SocketEngineConnection.watching(secured, transport);
+        } catch (IOException e) {
+            transport.close();
+            throw e;
+        }
+    }
+
+    private Socket connect(DaemonAddress.Tcp address) throws IOException {
+        IOException failure = null;
+        for (InetAddress candidate : InetAddress.getAllByName(address.host())) {
+            Socket socket = new Socket(Proxy.NO_PROXY);
+            try {
+                socket.connect(new InetSocketAddress(candidate, address.port()), (int) timeout.toMillis());
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                failure = failure == null ? e : failure;
+            }
+        }
+        throw Objects.requireNonNull(failure);
+    }
+}

@@ -73,7 +73,8 @@ grep -lsx dockerd /proc/[0-9]*/comm | while IFS=/ read -r _ _ pid _; do
   echo "docker-running $unit"
 done
 {
-  printf '%s\n' docker.service docker.socket
+  # A removed package leaves its init script enabled.
+  ! has dockerd || printf '%s\n' docker.service docker.socket
   grep -lsE '^ExecStart=(.*[/. ])?dockerd( |$)' /etc/systemd/system/*.wants/*.service || true
 } | while read -r path; do
   unit=${path##*/}

@@ -46,6 +46,7 @@ class InstallTest {
                 "install.sh",
                 "install.ps1",
                 "LICENSE",
+                "THIRD-PARTY-NOTICES.txt",
                 "VERSION",
                 ARCHIVE.replace("skep-", "skep-client-linux-"),
                 ARCHIVE,
@@ -57,6 +58,21 @@ class InstallTest {
         assertThat(shell("cd " + packages + " && sha256sum --check SHA256SUMS").lines())
                 .containsExactlyInAnyOrderElementsOf(
                         names.stream().map(name -> name + ": OK").toList());
+    }
+
+    @Test
+    void everyPackageHasTheLicenseNotices() throws IOException {
+        String notices = Files.readString(packages.resolve("THIRD-PARTY-NOTICES.txt")).strip();
+        assertThat(notices).contains("OpenJDK", "tinylog-impl-", "Legion of the Bouncy Castle", "Zstandard");
+
+        for (String archive : List.of("skep.tar.gz", "skep-client.tar.gz", "skep-client-linux-*", ARCHIVE)) {
+            assertThat(shell("tar -xOf " + packages + "/" + archive + " --wildcards '*/THIRD-PARTY-NOTICES.txt'"))
+                    .as(archive)
+                    .isEqualTo(notices);
+        }
+        assertThat(shell("dpkg-deb --fsys-tarfile " + packages.resolve(PACKAGE)
+                        + " | tar -xO --wildcards '*/doc/skep/copyright' '*/java/legal/java.base/LICENSE'"))
+                .contains(notices, "GNU General Public License");
     }
 
     @Test

@@ -1,0 +1,98 @@
+# Tests each change and builds its release directory. A tag such as v0.3.0 also creates a draft release.
+name: Test and release
+
+on:
+  push:
+    branches: [main]
+    tags: ['v*']
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  DEBIAN_FRONTEND: noninteractive
+  LANG: C.UTF-8
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    container:
+      # bin/test installs Debian 12's packages.
+      image: debian:12
+      # The tests create namespaces, cgroups and loop devices, and overlay mounts, which cannot lie on another overlay.
+      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /var/cache/skep-tests
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade test builds an earlier release.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: bin/test --shard ${{ matrix.shard }}/4
+
+  package:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    # The Java runtime for ARM64 comes from the Debian mirror in apt's sources.
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git maven perl unzip
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Build the release directory
+        run: |
+          url=
+          [ "$GITHUB_REF_TYPE" != tag ] || url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME
+          bin/package --url "$url"
+      - name: Check that it has both architectures
+        run: ls target/release/skep-amd64.deb target/release/skep-arm64.deb
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: target/release
+          compression-level: 0
+          retention-days: 7
+
+  draft:
+    if: github.ref_type == 'tag'
+    needs: [test, package]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+      - name: Create a draft release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          version=$(cat VERSION)
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "invalid tag $GITHUB_REF_NAME: expected v$version, the version in pom.xml" >&2
+            exit 1
+          fi
+          sha256sum --check SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Skep $version" --generate-notes ./*

@@ -62,7 +62,8 @@ class InstallTest {
 
     @Test
     void everyPackageHasTheLicenseNotices() throws IOException {
-        String notices = Files.readString(packages.resolve("THIRD-PARTY-NOTICES.txt")).strip();
+        String notices =
+                Files.readString(packages.resolve("THIRD-PARTY-NOTICES.txt")).strip();
         assertThat(notices).contains("OpenJDK", "tinylog-impl-", "Legion of the Bouncy Castle", "Zstandard");
 
         for (String archive : List.of("skep.tar.gz", "skep-client.tar.gz", "skep-client-linux-*", ARCHIVE)) {

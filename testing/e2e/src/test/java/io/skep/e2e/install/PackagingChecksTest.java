@@ -72,6 +72,51 @@ class PackagingChecksTest {
         assertThat(run("package", "--url=" + url).expectFailure()).contains("invalid --url");
     }
 
+    @Test
+    void aProgramForGlibc238RunsWithTheOlderFunctions() {
+        String program = linkWithGlibc238("__isoc23_strtol");
+        run("lib/check-symbols", directory.toString()).expectFailure();
+
+        run("lib/older-glibc", program).expect();
+
+        run("lib/check-symbols", directory.toString()).expect();
+        assertThat(Shell.run(program).status()).isEqualTo(42);
+    }
+
+    @Test
+    void aProgramThatNeedsANewFunctionStaysUnchanged() throws IOException {
+        Path program = Path.of(linkWithGlibc238("strlcpy"));
+        byte[] before = Files.readAllBytes(program);
+
+        run("lib/older-glibc", program.toString()).expect();
+
+        assertThat(program).hasBinaryContent(before);
+    }
+
+    /** Links a program against the symbol table of a newer glibc than this machine may have. */
+    private String linkWithGlibc238(String function) {
+        Shell.run("bash", "-ec", """
+                cd "$0"
+                echo "void _exit() {} void __isoc23_sscanf() {} void $1() {}" >libc.c
+                [ "$HOSTTYPE" = x86_64 ] && oldest=2.2.5 || oldest=2.17
+                echo "GLIBC_$oldest { _exit; }; GLIBC_2.38 { __isoc23_sscanf; $1; };" >versions
+                gcc -fno-builtin -nostdlib -shared -Wl,-soname,libc.so.6,--version-script,versions -o libc.so libc.c
+                cat >program.c <<END
+                void _exit(int);
+                int __isoc23_sscanf(char *, char *, ...);
+                long $1(char *, char **, int);
+                __attribute__((force_align_arg_pointer)) void _start() {
+                  int number;
+                  __isoc23_sscanf("40", "%d", &number);
+                  _exit(number + $1("2", 0, 10));
+                }
+                END
+                gcc -w -fno-builtin -fno-stack-protector -nostdlib -o program program.c libc.so
+                rm libc.so
+                """, directory.toString(), function).expect();
+        return directory.resolve("program").toString();
+    }
+
     private String jar(String name, String entry, String content) throws IOException {
         Path jar = directory.resolve(name);
         try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(jar))) {

@@ -34,7 +34,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
         matches = "true",
         disabledReason = "bin/test --long cluster-faults runs it")
 final class ClusterFaultsTest {
-    private static final String RELEASE = "dc20863";
+    private static final String KEY_AND_FIRST_BACKUP =
+            "-i .skep/clusters/home/backup-key.txt $(ls .skep/clusters/home/backups/*.age | head -n 1)";
 
     /** Returns a copy of the current packages, which a later build does not delete. */
     private static Path packages(DebianLab lab) {
@@ -56,14 +57,10 @@ final class ClusterFaultsTest {
         return lab.laptop().resolve(name);
     }
 
-    private static Path released(DebianLab lab) {
-        Path tree = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("skep-" + RELEASE);
-        Shell.run(
-                        Duration.ofMinutes(15),
-                        Map.of(),
-                        List.of(System.getProperty("skep.home") + "/bin/lib/released", RELEASE, tree.toString()))
-                .expect();
-        return variant(lab, RELEASE, """
+    /** Returns a Debian package of a release from before {@code skep cluster}. */
+    private static Path levelTwoPackage(DebianLab lab) {
+        Path tree = EarlierRelease.V0_1_0_LEVEL_2.build();
+        return variant(lab, "old", """
                 old=%s home=usr/lib/skep
                 mkdir $home/old
                 mv $home/packed/*/java $home/old/
@@ -84,7 +81,7 @@ final class ClusterFaultsTest {
 
     private static List<String> containers(List<DebianHost> hosts) {
         return hosts.stream()
-                .map(host -> host.dockerAsRoot("ps", "-q", "--no-trunc", "--filter", "name=web")
+                .map(host -> host.dockerAsRoot("ps", "-q", "--no-trunc", "--filter=name=web", "--filter=name=db")
                         .expect())
                 .toList();
     }
@@ -107,7 +104,9 @@ final class ClusterFaultsTest {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
             Path current = packages(lab);
-            Path old = released(lab);
+            Path release = EarlierRelease.V0_2_0.build();
+            String oldSkep = release + "/bin/skep ";
+            laptop.run(0, release + "/bin/package --fast --deb old/skep.tar.gz; rm old/skep.tar.gz");
             // The new daemon starts, opens the data, and then fails.
             Path broken = variant(
                     lab,
@@ -115,14 +114,16 @@ final class ClusterFaultsTest {
                     "sed -i '/^ExecStart=/a ExecStartPost=/bin/false' usr/lib/systemd/system/skepd.service");
             laptop.run(
                     0,
-                    "skep cluster init "
+                    oldSkep + "cluster init "
                             + String.join(
                                     " ", hosts.stream().map(DebianHost::name).toList()));
-            laptop.apply(0, "--package " + old);
+            laptop.run(0, oldSkep + "cluster apply --package old");
             hosts.forEach(host ->
                     host.dockerAsRoot("load", "-i", lab.image().toString()).expect());
             laptop.docker("service create --quiet --name web --mode global --no-resolve-image -p 8080:80 bb:1"
                     + " sh -c 'mkdir /www; hostname >/www/name; exec httpd -f -h /www'");
+            laptop.docker("service create --quiet --name db --no-resolve-image --mount src=data,dst=/data bb:1"
+                    + " sh -c 'echo started >>/data/rows; exec sleep 9999'");
             Await.until(
                     "the mesh serves web",
                     Duration.ofMinutes(1),
@@ -131,6 +132,7 @@ final class ClusterFaultsTest {
             String build = "cat /usr/lib/skep/program/current";
             List<String> containersBefore = containers(hosts);
             List<String> oldBuilds = onEach(hosts, build);
+            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains("0.2.0"));
 
             List<String> failures = new CopyOnWriteArrayList<>();
             AtomicInteger requests = new AtomicInteger();
@@ -175,13 +177,28 @@ final class ClusterFaultsTest {
             assertThat(failures).isEmpty();
             assertThat(containers(hosts)).isEqualTo(containersBefore).doesNotContain("");
             assertThat(onEach(hosts, build)).doesNotContainAnyElementsOf(oldBuilds);
-            assertThat(
-                            laptop.run(
-                                    0,
-                                    "cd .skep/clusters/home; age -d -i backup-key.txt $(ls backups/*.tar.gz.age | head -n 1) | tar -tz"))
-                    .contains("swarm/raft/");
+            assertThat(laptop.run(0, "skep backup ls " + KEY_AND_FIRST_BACKUP)).contains("web", "db");
             assertThat(laptop.docker("info --format '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}'"))
                     .isEqualTo("5s");
+            assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
+            assertThat(laptop.run(0, "skep volume ls --context home")).containsPattern("data +pinned +clu\\d +current");
+            assertThat(laptop.docker("exec db.1 cat /data/rows")).isEqualTo("started");
+            assertThat(laptop.run(0, "skep cluster plan --package " + current)).isEqualTo("No changes.");
+            assertThat(laptop.run(0, oldSkep + "cluster status")).contains("leader");
+        }
+    }
+
+    @Test
+    void upgradesAReleaseWithoutStateBackups() throws IOException {
+        try (DebianLab lab = new DebianLab("clo")) {
+            ProvisionedLab laptop = new ProvisionedLab(lab);
+            laptop.write("", "address: " + lab.addBare(1).getFirst().name() + ", role: manager");
+            Path current = packages(lab);
+            laptop.apply(0, "--package " + levelTwoPackage(lab));
+
+            assertThat(laptop.apply(0, "--package " + current)).contains(": upgraded");
+
+            assertThat(laptop.run(0, "age -d " + KEY_AND_FIRST_BACKUP + " | tar -tz")).contains("swarm/raft/");
             assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
         }
     }

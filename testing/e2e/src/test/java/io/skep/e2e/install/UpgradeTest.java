@@ -25,11 +25,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A rolling upgrade of three managers from the last release, under traffic and with all features in use. */
+/** A rolling upgrade of three managers from feature level 2, under traffic and with all features in use. */
 @ExtendWith(FailureDiagnostics.class)
 @Order(2)
 class UpgradeTest {
-    private static final String RELEASE = "dc20863";
     private static final String SERVER =
             "mkdir /www; hostname >/www/name; httpd -f -p 80 -h /www & trap 'kill $!; exit 0' TERM; wait";
     private static final String[] PIN_VOLUMES = {"volume", "policy", "pinned"};
@@ -46,18 +45,9 @@ class UpgradeTest {
         lab.close();
     }
 
-    private static String releasedSkepd() {
-        Path directory = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("skep-" + RELEASE);
-        return Shell.run(
-                        Duration.ofMinutes(15),
-                        Map.of(),
-                        List.of(System.getProperty("skep.home") + "/bin/lib/released", RELEASE, directory.toString()))
-                .expect();
-    }
-
     @Test
     void managersAreUpgradedOneAtATimeWithoutLosingARequest() throws Exception {
-        String released = releasedSkepd();
+        String released = EarlierRelease.V0_1_0_LEVEL_2.build() + "/bin/skepd";
         form(released);
         LabHost first = lab.host(1);
         LabHost second = lab.host(2);

@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The swarm commands of an adoption. They go to the first manager, and work the same on Docker and on Skep. */
+/**
+ * The swarm commands of an adoption. They go to the first manager, and work the same on Docker and on Skep. They name
+ * no API version, because an update through an older version would drop the newer fields of a spec.
+ */
 final class AdoptedSwarm {
     /** Constraint keys are case-insensitive, so upper case distinguishes temporary constraints from the user's. */
     private static final String EXCLUDE_NODE = "NODE.ID != ";

@@ -143,6 +143,9 @@ public final class Adoption {
                 // certificate.
                 hosts.step(hosts.others(journal), "await-demotion", "waiting for its worker certificate");
             }
+            if (!host.isPastDocker()) {
+                hosts.forEach(List.of(host), _ -> new AttachedContainers(host).suspend());
+            }
             hosts.step(List.of(host), host == first ? "convert-manager" : "convert-worker", "replacing Docker");
             hosts.status(host, "starting its tasks");
             swarm.awaitReady(node.id(), true, timeout);

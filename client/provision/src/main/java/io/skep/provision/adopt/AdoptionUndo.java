@@ -109,6 +109,7 @@ public final class AdoptionUndo {
         for (AdoptionHost host : managers) {
             warnIfFails(() -> swarm.awaitTasks(journal.node(host.nodeId()), host.api(), timeout));
         }
+        hosts.forEach(managers, host -> new AttachedContainers(host).resume(text -> hosts.note("warning: " + text)));
     }
 
     private interface Wait {

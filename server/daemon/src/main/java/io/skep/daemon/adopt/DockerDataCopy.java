@@ -37,7 +37,7 @@ final class DockerDataCopy {
     /** Copies the images that are missing. Docker must be running. */
     static void images(Engine engine) throws IOException, InterruptedException {
         Images images = engine.images();
-        for (JsonView image : LocalApi.client().get("/images/json").list()) {
+        for (JsonView image : LocalApi.get("/images/json").list()) {
             String id = image.text("Id");
             List<String> names = Stream.concat(image.list("RepoTags").stream(), image.list("RepoDigests").stream())
                     .map(JsonView::text)
@@ -70,7 +70,7 @@ final class DockerDataCopy {
         List<String> loaded = new ArrayList<>();
         ApiClient api = LocalApi.client();
         try (EngineConnection connection = api.connect()) {
-            InputStream archive = api.stream(connection, ApiRequest.get("/images/" + id + "/get"))
+            InputStream archive = api.stream(connection, ApiRequest.get(LocalApi.versioned("/images/" + id + "/get")))
                     .bodyStream();
             images.load(archive, List.of(), progress -> {
                 if (progress instanceof ImageProgress.Output(String line) && line.startsWith("Loaded image")) {

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Lists what Skep cannot take over from a running Docker Engine, apart from the swarm's state. */
 final class DockerHostCheck {
     private static final int DOCKER_MAJOR_MIN = 20;
-    private static final int DOCKER_MAJOR_MAX = 28;
+    private static final int DOCKER_MAJOR_MAX = 29;
 
     private final DockerHostRecord docker;
     private final List<AdoptionFinding> findings = new ArrayList<>();
@@ -29,7 +29,7 @@ final class DockerHostCheck {
     static List<AdoptionFinding> run(DockerHostRecord docker, List<String> managedPlugins, Path dataRoot)
             throws IOException, InterruptedException {
         DockerHostCheck check = new DockerHostCheck(docker);
-        check.checkEngine();
+        check.findings.addAll(checkEngine(docker.info()));
         check.checkFlags();
         check.checkSkep(dataRoot);
         check.checkData(dataRoot);
@@ -37,8 +37,8 @@ final class DockerHostCheck {
         return check.findings;
     }
 
-    private void checkEngine() {
-        JsonView info = docker.info();
+    static List<AdoptionFinding> checkEngine(JsonView info) {
+        List<AdoptionFinding> findings = new ArrayList<>();
         String version = info.text("ServerVersion");
         int major = version.matches("\\d{1,4}\\..*") ? Integer.parseInt(version.split("\\.", 2)[0]) : 0;
         if (major < DOCKER_MAJOR_MIN || major > DOCKER_MAJOR_MAX) {
@@ -52,6 +52,11 @@ final class DockerHostCheck {
         if (!info.list("Plugins", "Authorization").isEmpty()) {
             findings.add(blocker("Docker has an authorization plugin, which Skep would not enforce; remove it"));
         }
+        if (info.text("FirewallBackend", "Driver").startsWith("nftables")) {
+            findings.add(blocker("Docker uses its nftables backend, whose rules would stay and divert published ports;"
+                    + " set firewall-backend to iptables, and restart Docker"));
+        }
+        return findings;
     }
 
     private void checkFlags() throws IOException, InterruptedException {
@@ -96,7 +101,7 @@ final class DockerHostCheck {
     }
 
     private void checkData(Path dataRoot) throws IOException {
-        JsonView usage = LocalApi.client().get("/system/df");
+        JsonView usage = LocalApi.get("/system/df");
         for (JsonView container : usage.list("Containers")) {
             if (container.text("State").equals("running")
                     && container.text("Labels", "com.docker.swarm.task.id").isEmpty()) {

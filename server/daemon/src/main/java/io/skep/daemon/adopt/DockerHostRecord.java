@@ -25,9 +25,9 @@ final class DockerHostRecord {
 
     static DockerHostRecord query() throws IOException {
         Map<String, @Nullable Object> record = new HashMap<>();
-        record.put("Info", LocalApi.client().get("/info").value());
-        record.put("Volumes", LocalApi.client().get("/volumes").at("Volumes").value());
-        record.put("Networks", LocalApi.client().get("/networks").value());
+        record.put("Info", LocalApi.get("/info").value());
+        record.put("Volumes", LocalApi.get("/volumes").at("Volumes").value());
+        record.put("Networks", LocalApi.get("/networks").value());
         return new DockerHostRecord(new JsonView(record));
     }
 

@@ -83,7 +83,7 @@ public final class HostAdoption {
 
     private void check() throws IOException, InterruptedException {
         DockerHostRecord docker = DockerHostRecord.query();
-        List<String> plugins = LocalApi.client().get("/plugins").list().stream()
+        List<String> plugins = LocalApi.get("/plugins").list().stream()
                 .map(plugin -> plugin.text("Name"))
                 .toList();
         try {
@@ -108,8 +108,7 @@ public final class HostAdoption {
             return;
         }
         EngineUnits.stopSkep();
-        DockerSettings settings =
-                new DockerSettings(DOCKER_SETTINGS, LocalApi.client().get("/info"), SKEP_SETTINGS);
+        DockerSettings settings = new DockerSettings(DOCKER_SETTINGS, LocalApi.get("/info"), SKEP_SETTINGS);
         settings.write();
         engine.use(settings.configuration(), DockerDataCopy::images);
         enter(AdoptionStage.PREPARED);
@@ -266,11 +265,11 @@ public final class HostAdoption {
     }
 
     private void unlock() throws IOException {
-        if (LocalApi.client().get("/info").text("Swarm", "LocalNodeState").equals("locked")) {
+        if (LocalApi.get("/info").text("Swarm", "LocalNodeState").equals("locked")) {
             if (unlockKey == null) {
                 throw new IOException("the manager is locked; set SKEP_UNLOCK_KEY or use --unlock-key-file");
             }
-            LocalApi.client().post("/swarm/unlock", Map.of("UnlockKey", unlockKey.text()));
+            LocalApi.client().post(LocalApi.versioned("/swarm/unlock"), Map.of("UnlockKey", unlockKey.text()));
         }
     }
 

@@ -99,6 +99,22 @@ final class AdoptionFaultsTest {
         }
     }
 
+    @Test
+    void adoptsWithTheDefaultsOfDocker29() throws IOException, InterruptedException {
+        try (AdoptionLab swarm = new AdoptionLab("adn", 1)) {
+            swarm.useNewerDocker();
+            swarm.useDefaultsOfDocker29();
+            swarm.createSwarm(false);
+            String pinned = swarm.pinByDigest();
+
+            assertThat(swarm.adopt(0, "--yes")).contains("container kept is not part of a service");
+            swarm.assertWhole(true);
+            swarm.docker("run --rm --pull never " + pinned + " true");
+
+            undo(swarm);
+        }
+    }
+
     private static void undo(AdoptionLab swarm) {
         swarm.adopt(0, "--undo --yes");
         swarm.assertWhole(false);

@@ -6,6 +6,7 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.HttpLoad;
+import io.skep.e2e.lab.LabRegistry;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,6 +78,21 @@ final class AdoptionLab implements AutoCloseable {
         }
     }
 
+    /** Gives the newer Docker on the managers the image store and the minimum API version of Docker 29.0. */
+    void useDefaultsOfDocker29() {
+        for (DebianHost host : managers) {
+            host.shell("""
+                    ln -sf %s/usr/bin/docker /usr/bin/
+                    echo DOCKER_MIN_API_VERSION=1.44 >>/etc/default/docker
+                    echo DOCKER_OPTS=--feature=containerd-snapshotter=true >>/etc/default/docker
+                    systemctl reset-failed docker.service
+                    systemctl restart docker.service
+                    docker version | grep 'minimum version 1.44'
+                    docker info | grep io.containerd.snapshotter
+                    """.formatted(System.getProperty("skep.newer.docker"))).expect();
+        }
+    }
+
     /** Creates the swarm and its services. The unlock key of an autolocked one is in the laptop's file {@code key}. */
     void createSwarm(boolean autolock) throws IOException {
         for (DebianHost host : hosts) {
@@ -121,10 +137,30 @@ final class AdoptionLab implements AutoCloseable {
         workers.getFirst()
                 .shell("docker run -d --name alone --network shop bb:1 sleep 9999")
                 .expect();
+        managers.getLast().shell("""
+                run() { docker run -d --stop-timeout 0 "$@" bb:1 sleep 9999; }
+                run --name kept --restart always --network shop --ip 10.9.0.200
+                run --name kept-sidecar --restart unless-stopped --network container:kept
+                run --name stopped --restart unless-stopped --network shop
+                docker stop stopped
+                """).expect();
         inDatabase("echo before >/data/rows; chown 12:34 /data/rows; chmod 640 /data/rows; ln /data/rows /data/link");
         description = first().shell(DESCRIBE).expect();
         workerContainers = workerContainers();
         assertWhole(false);
+    }
+
+    /** Runs a service on the manager whose image is named by the digest of a registry that is gone. */
+    String pinByDigest() throws IOException, InterruptedException {
+        try (LabRegistry registry = new LabRegistry(lab.network())) {
+            String name = registry.address() + "/bb";
+            first().shell("docker tag bb:1 " + name + "; docker push " + name).expect();
+            String pinned = docker("image inspect --format '{{range .RepoDigests}}{{println .}}{{end}}' " + name
+                    + " | grep -F " + name);
+            docker("service create -q --no-resolve-image --name pinned --constraint node.role==manager"
+                    + " --update-monitor 1ms --stop-signal KILL --restart-delay 1s " + pinned + " sleep 9999");
+            return pinned;
+        }
     }
 
     /** Runs Docker's command line on the first manager. */
@@ -194,6 +230,9 @@ final class AdoptionLab implements AutoCloseable {
                         .lines()
                         .toList());
         System.out.printf("the overlay network was whole after %.1f s%n", (System.nanoTime() - start) / 1e9);
+        if (!skep) {
+            assertStandaloneContainers();
+        }
         List<DebianHost> balancers = Files.exists(Path.of("/proc/net/ip_vs")) ? hosts : skep ? managers : List.of();
         if (balancers.contains(managers.getLast())) {
             Await.untilEquals(
@@ -214,6 +253,20 @@ final class AdoptionLab implements AutoCloseable {
                                     host.address())
                             .lines());
         }
+    }
+
+    private void assertStandaloneContainers() {
+        DebianHost host = managers.getLast();
+        assertThat(host.shell("docker inspect --format '{{.State.Status}} {{.HostConfig.RestartPolicy.Name}}'"
+                                + " kept kept-sidecar stopped")
+                        .lines())
+                .containsExactly("running always", "running unless-stopped", "exited unless-stopped");
+        Await.untilEquals(
+                "a standalone container reaches web",
+                SETTLED,
+                workers.getFirst().name(),
+                () -> host.shell("docker exec kept-sidecar timeout 2 wget -qO- http://tasks.web/name || true")
+                        .expect());
     }
 
     private void awaitServices() {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.HttpLoad;
-import io.skep.e2e.lab.LabRegistry;
 import java.io.IOException;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +23,7 @@ final class AdoptionTest {
         try (AdoptionLab swarm = new AdoptionLab("ado", 1)) {
             swarm.createSwarm(true);
             DebianHost manager = swarm.first();
-            String pinned = pinByDigest(swarm);
+            String pinned = swarm.pinByDigest();
             manager.shell("""
                     docker network create --subnet 172.29.5.0/24 own
                     docker run -d --name tool --network own --stop-timeout 0 bb:1 sleep 9999
@@ -73,20 +72,6 @@ final class AdoptionTest {
                 assertThat(traffic.answered).hasPositiveValue();
                 assertThat(traffic.failures).isEmpty();
             }
-        }
-    }
-
-    /** Runs a service on the manager whose image is named by the digest of a registry that is gone. */
-    private static String pinByDigest(AdoptionLab swarm) throws IOException, InterruptedException {
-        try (LabRegistry registry = new LabRegistry(swarm.lab.network())) {
-            String name = registry.address() + "/bb";
-            swarm.first()
-                    .shell("docker tag bb:1 " + name + "; docker push " + name)
-                    .expect();
-            String pinned = swarm.docker("image inspect --format '{{index .RepoDigests 0}}' " + name);
-            swarm.docker("service create -q --no-resolve-image --name pinned --constraint node.role==manager"
-                    + " --update-monitor 1ms --stop-signal KILL --restart-delay 1s " + pinned + " sleep 9999");
-            return pinned;
         }
     }
 }

@@ -6,7 +6,6 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.ProvisionedLab;
-import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -16,7 +15,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -98,8 +96,16 @@ final class ClusterFaultsTest {
         }
     }
 
+    /**
+     * 0.2.0 has a bug that DaemonOutagesTest pins: a minute after a node's restart it drops the node's routes, if that
+     * is restarting again. No event marks the end of that minute.
+     */
+    private static void outlastRestartTimers() throws InterruptedException {
+        Thread.sleep(Duration.ofMinutes(1));
+    }
+
     @Test
-    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException {
+    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException, InterruptedException {
         try (DebianLab lab = new DebianLab("clu")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
@@ -162,7 +168,18 @@ final class ClusterFaultsTest {
                         .orElseThrow()
                         .split(" ", -1)[0];
 
+                outlastRestartTimers();
                 laptop.killApplyInInstallation(": upgrading", "--package " + current);
+                Await.until(
+                        "the interrupted installation has started the new daemon",
+                        Duration.ofMinutes(3),
+                        () ->
+                                onEach(hosts, "curl -s --unix-socket /run/docker.sock http://host/version || true")
+                                        .stream()
+                                        .anyMatch(version ->
+                                                version.contains("ApiVersion") && !version.contains("\"0.2.0\"")),
+                        () -> "");
+                outlastRestartTimers();
                 List<String> order = laptop.apply(0, "--package " + current)
                         .lines()
                         .filter(line -> line.endsWith(": upgraded"))
@@ -198,7 +215,8 @@ final class ClusterFaultsTest {
 
             assertThat(laptop.apply(0, "--package " + current)).contains(": upgraded");
 
-            assertThat(laptop.run(0, "age -d " + KEY_AND_FIRST_BACKUP + " | tar -tz")).contains("swarm/raft/");
+            assertThat(laptop.run(0, "age -d " + KEY_AND_FIRST_BACKUP + " | tar -tz"))
+                    .contains("swarm/raft/");
             assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
         }
     }

@@ -38,8 +38,7 @@ final class AttachedContainers {
                 .filter(network -> network.text("Scope").equals("swarm"))
                 .map(network -> network.text("Name"))
                 .collect(Collectors.toSet());
-        Map<String, @Nullable Object> record =
-                host.readJson(RECORD).fields();
+        Map<String, @Nullable Object> record = host.readJson(RECORD).fields();
         for (JsonView container : host.api().list("/containers/json").reversed()) {
             boolean attached = container.fields("NetworkSettings", "Networks").keySet().stream()
                             .anyMatch(swarmNetworks::contains)

@@ -6,6 +6,7 @@ import io.skep.http.JsonText;
 import io.skep.http.PollLoop;
 import java.io.Console;
 import java.io.PrintWriter;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,9 +33,13 @@ public record CommandContext(
     }
 
     public static CommandContext system() {
+        // A Windows console decodes output with its code page, which is rarely UTF-8.
+        Charset charset = System.getProperty("os.name", "").startsWith("Windows") && hasTerminal()
+                ? System.out.charset()
+                : StandardCharsets.UTF_8;
         return new CommandContext(
-                new PrintWriter(System.out, true, StandardCharsets.UTF_8),
-                new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+                new PrintWriter(System.out, true, charset),
+                new PrintWriter(System.err, true, charset),
                 System.getenv(),
                 InstantSource.system(),
                 CommandContext::askConsole);

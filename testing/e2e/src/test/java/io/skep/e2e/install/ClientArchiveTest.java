@@ -6,6 +6,7 @@ import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -72,6 +73,34 @@ class ClientArchiveTest {
                 """);
 
         assertThat(result.err()).endsWith("install the Skep package on Linux\r\n");
+    }
+
+    @Test
+    void writesTheCodePageToAWindowsConsoleAndUtf8ToAFile() throws IOException {
+        Files.writeString(directory.resolve("compose.yaml"), "services:\r\n  web: {image: nginx, user: zoé}\r\n");
+
+        asNobody("""
+                export SHELL=/bin/sh SKEP_JAVA_OPTIONS='-Dos.name=Windows -Dstdout.encoding=IBM850'
+                script -qec 'skep stack config -c compose.yaml' /dev/null >console
+                skep stack config -c compose.yaml >redirected
+                """).expect();
+
+        assertThat(Files.readString(directory.resolve("console"), Charset.forName("IBM850")))
+                .contains("zoé");
+        assertThat(Files.readString(directory.resolve("redirected"))).contains("zoé");
+    }
+
+    @Test
+    void storesClustersInTheProfileOfAWindowsUser() {
+        Shell.Result result = asNobody("""
+                echo '{name: home, hosts: [{address: oak, role: manager}]}' >cluster.yaml
+                echo 'ProxyCommand false' >unreachable
+                export USERPROFILE="$PWD/Ann Lee" SKEP_JAVA_OPTIONS=-Dos.name=Windows
+                skep cluster apply --ssh-config unreachable
+                """);
+
+        assertThat(result.expectFailure()).contains("oak: unreachable");
+        assertThat(directory.resolve("Ann Lee/.skep/clusters/home")).isDirectory();
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.ssh.SshClient;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -51,9 +52,10 @@ final class ClusterApplyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Inventory inventory = InventoryReader.read(options.file());
         ClusterProgress progress = new ClusterProgress(terminal);
+        Optional<String> context;
         try (var _ = ClusterOptions.directory(terminal, inventory.name()).lock();
                 SshClient ssh = options.ssh();
-                ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {
+                ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal, progress))) {
             Provisioner provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
             ClusterPlan plan = provisioner.plan();
             if (planOptions.makeMissingPackages(terminal, inventory, plan)) {
@@ -73,7 +75,7 @@ final class ClusterApplyCommand implements Callable<Integer> {
             }
             progress.note("");
             try {
-                provisioner.apply(
+                context = provisioner.apply(
                         plan,
                         new DisruptionCountdown(progress, terminal.out(), !confirmed && CommandContext.hasTerminal()));
             } finally {
@@ -84,7 +86,9 @@ final class ClusterApplyCommand implements Callable<Integer> {
                         "the cluster is incomplete; fix the hosts above, and run skep cluster apply again");
             }
         }
-        progress.note("Cluster " + inventory.name() + " is ready: docker --context " + inventory.name() + " node ls");
+        progress.note("Cluster " + inventory.name()
+                + context.map(name -> " is ready: skep --context " + name + " status")
+                        .orElse(" is running, but no docker context reaches it; see the warnings above"));
         return CommandLine.ExitCode.OK;
     }
 }

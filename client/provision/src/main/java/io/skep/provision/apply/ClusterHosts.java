@@ -97,6 +97,10 @@ public final class ClusterHosts implements AutoCloseable {
         return new ManagerApi(driver(host).api());
     }
 
+    boolean usesProxy(InventoryHost host) throws IOException {
+        return connector.usesProxy(host.target());
+    }
+
     void useManager(InventoryHost host) {
         manager = host;
     }

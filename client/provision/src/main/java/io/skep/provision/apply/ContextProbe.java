@@ -4,8 +4,11 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.provision.host.HostApis;
+import io.skep.provision.ssh.SshClient;
+import io.skep.provision.ssh.SshEndpoint;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -19,21 +22,47 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Asks the manager of a docker context for its cluster, over mutual TLS. */
+/** Queries the daemon of a docker context, over mutual TLS or ssh, without the docker CLI. */
 final class ContextProbe {
     private static final int CONNECT_TIMEOUT_MILLIS = 3000;
-    private static final int READ_TIMEOUT_MILLIS = 10_000;
+    private static final int READ_TIMEOUT_MILLIS = 30_000;
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private ContextProbe() {}
 
-    /**
-     * Returns the cluster ID, or an empty string unless a manager responds with a certificate from the context's CA.
-     */
+    /** Returns the cluster ID, or an empty string unless a manager responds. */
     static String clusterId(String endpoint, Path certificates) {
-        if (!endpoint.startsWith("tcp://")) {
+        try {
+            return info(endpoint, certificates).text("Swarm", "Cluster", "ID");
+        } catch (IOException _) {
             return "";
         }
+    }
+
+    /** Returns the daemon's {@code /info}, or an empty view if it responds over TLS but rejects the request. */
+    static JsonView info(String endpoint, Path certificates) throws IOException {
+        if (endpoint.startsWith(SshEndpoint.SCHEME)) {
+            return overSsh(endpoint);
+        }
+        if (endpoint.startsWith("tcp://")) {
+            return overTls(endpoint, certificates);
+        }
+        throw new IOException("expected a tcp:// or ssh:// endpoint");
+    }
+
+    /** Logs in like a later command: with the default ssh configuration, and with the user's current groups. */
+    private static JsonView overSsh(String url) throws IOException {
+        try (SshClient ssh = new SshClient(null, false)) {
+            SshEndpoint endpoint = SshEndpoint.parse(url);
+            try (ApiClient api = HostApis.overSsh(() -> ssh.start(endpoint.target(), endpoint.dialCommand()))) {
+                return api.get("/info");
+            }
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static JsonView overTls(String endpoint, Path certificates) throws IOException {
         try {
             TlsMaterial material = TlsMaterial.load(
                     certificates.resolve("ca.pem"), certificates.resolve("cert.pem"), certificates.resolve("key.pem"));
@@ -43,13 +72,15 @@ final class ContextProbe {
             connection.setInstanceFollowRedirects(false);
             connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
             connection.setReadTimeout(READ_TIMEOUT_MILLIS);
-            try (InputStream in = connection.getInputStream()) {
-                return JsonView.read(in.readNBytes(RESPONSE_BYTES_MAX)).text("Swarm", "Cluster", "ID");
+            try {
+                return connection.getResponseCode() == HttpsURLConnection.HTTP_OK
+                        ? JsonView.read(connection.getInputStream().readNBytes(RESPONSE_BYTES_MAX))
+                        : JsonView.EMPTY;
             } finally {
                 connection.disconnect();
             }
-        } catch (IOException | CredentialException | GeneralSecurityException | URISyntaxException _) {
-            return "";
+        } catch (CredentialException | GeneralSecurityException | URISyntaxException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 

@@ -61,7 +61,12 @@ public final class DockerContexts {
 
     /** Returns the endpoint of the context that has the cluster's name, or an empty string. */
     String managerEndpoint() throws IOException {
-        JsonView context = all().get(cluster);
+        return endpoint(cluster);
+    }
+
+    /** Returns the endpoint of one of the cluster's contexts, or an empty string. */
+    String endpoint(String name) throws IOException {
+        JsonView context = all().get(name);
         return context != null && isOwn(context) ? context.text("Endpoints", "docker", "Host") : "";
     }
 

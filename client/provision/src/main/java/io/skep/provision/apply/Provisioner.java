@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -62,6 +63,7 @@ public final class Provisioner {
     private final Workstation local;
     private final PlanOptions options;
     private final ProvisionProgress progress;
+    private final ClusterContexts contexts;
 
     public Provisioner(
             Inventory inventory,
@@ -74,10 +76,16 @@ public final class Provisioner {
         this.local = local;
         this.options = options;
         this.progress = progress;
+        this.contexts = new ClusterContexts(
+                inventory.name(), hosts, local.contexts(), local.certificates().client(), progress);
     }
 
     /** Observes the hosts and returns the plan. Changes nothing. */
     public ClusterPlan plan() throws IOException {
+        return AddressCheck.between(hosts).extend(planChanges());
+    }
+
+    private ClusterPlan planChanges() throws IOException {
         ClusterCertificates certificates = local.certificates();
         Observation observed = hosts.observe();
         LocalState state = new LocalState(
@@ -87,7 +95,7 @@ public final class Provisioner {
                 certificates.hasClient() ? local.contexts().current(certificates.client()) : Map.of(),
                 local.contexts().names(false));
         ClusterPlan plan = ClusterNameCheck.extend(
-                ClusterPlanner.plan(inventory, observed, state, options),
+                contexts.extend(ClusterPlanner.plan(inventory, observed, state, options), state.contexts()),
                 inventory.name(),
                 observed.clusterId(),
                 local.contexts());
@@ -99,8 +107,10 @@ public final class Provisioner {
 
     /**
      * Applies a plan that has no problems. Failures of individual hosts are recorded in {@link ClusterHosts#failures}.
+     *
+     * @return the name of a docker context through which a manager has responded
      */
-    public void apply(ClusterPlan first, DisruptionNotice notice) throws IOException {
+    public Optional<String> apply(ClusterPlan first, DisruptionNotice notice) throws IOException {
         ClusterPlan plan = first;
         notice.announce(plan.disruptions());
         local.certificates().issue(plan.hosts());
@@ -118,7 +128,7 @@ public final class Provisioner {
         }
         if (plan.with(HostStep.INIT).isEmpty()
                 && plan.hosts().stream().noneMatch(host -> host.facts().isMember())) {
-            return;
+            return Optional.empty();
         }
         if (!plan.removals().isEmpty() || plan.hosts().stream().anyMatch(Provisioner::changesMembership)) {
             new Membership(hosts, progress, local.timeout()).apply(plan);
@@ -129,8 +139,10 @@ public final class Provisioner {
             new RollingRestart(hosts, local.certificates(), progress, local.timeout()).run(plan.hosts());
             plan = replan(notice);
         }
+        Optional<String> context = contexts.apply(plan, plan.hosts());
         applySettings(plan);
         new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
+        return context;
     }
 
     /** Installs the first manager without creating a cluster, and returns the instructions for the restore. */
@@ -145,12 +157,12 @@ public final class Provisioner {
                 .orElseThrow();
         local.certificates().issue(plan.hosts());
         prepare(manager);
-        writeContexts(plan);
+        var _ = contexts.apply(plan, List.of(manager));
         return RestoreInstructions.text(inventory, manager, local.directory());
     }
 
     private ClusterPlan replan(DisruptionNotice notice) throws IOException {
-        ClusterPlan plan = plan();
+        ClusterPlan plan = planChanges();
         if (!plan.problems().isEmpty()) {
             throw new IOException(String.join("; ", plan.problems()));
         }
@@ -280,24 +292,8 @@ public final class Provisioner {
         progress.status("cluster", "backed up to " + file);
     }
 
-    private void writeContexts(ClusterPlan plan) throws IOException {
-        if (plan.steps().containsKey(ClusterStep.CONTEXTS)) {
-            for (Map.Entry<String, String> context : plan.contexts().entrySet()) {
-                local.contexts()
-                        .write(
-                                context.getKey(),
-                                context.getValue(),
-                                local.certificates().client());
-            }
-            if (plan.failed().isEmpty()) {
-                local.contexts().retain(plan.contexts().keySet());
-            }
-        }
-    }
-
     private void applySettings(ClusterPlan plan) throws IOException {
         ManagerApi manager = hosts.manager();
-        writeContexts(plan);
         if (plan.steps().containsKey(ClusterStep.RESTORE_HEARTBEAT)) {
             manager.restoreHeartbeat();
         }

@@ -10,15 +10,16 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 
 /** Creates API clients that reach a host's local socket over ssh, which needs neither certificates nor an open port. */
-final class HostApis {
-    private static final ApiClient.Limits LIMITS =
+public final class HostApis {
+    static final ApiClient.Limits LIMITS =
             new ApiClient.Limits(64 << 20, Duration.ofMinutes(2), ChronoUnit.FOREVER.getDuration());
+    static final ApiClient.Decoder DECODER = (_, status, body) -> new ApiStatusException(status, message(body));
 
     private HostApis() {}
 
     /** Creates a client. The dialer starts {@code docker system dial-stdio} on the host. */
-    static ApiClient overSsh(EngineConnection.Dialer dialer) {
-        return new ApiClient(dialer, LIMITS, (_, status, body) -> new ApiStatusException(status, message(body)));
+    public static ApiClient overSsh(EngineConnection.Dialer dialer) {
+        return new ApiClient(dialer, LIMITS, DECODER);
     }
 
     private static String message(byte[] body) {

@@ -48,17 +48,22 @@ public final class HostConnector {
             runsDocker = shell.run(RUNS_DOCKER, Map.of(), Duration.ofMinutes(1)).contains("docker");
         } catch (IOException e) {
             // Test for Windows after any error, not only a missing sh, because Git for Windows provides sh.
-            PowerShell powerShell = new PowerShell(ssh, target);
+            PowerShell powerShell = new PowerShell(ssh, target, hostNotices);
             if (!isWindows(powerShell)) {
                 throw e instanceof RootShell.NoShellException
                         ? new IOException("unsupported operating system: " + e.getMessage(), e)
                         : e;
             }
-            return new WindowsDockerHost(powerShell, clock);
+            return new WindowsDockerHost(powerShell, hostNotices, clock);
         }
         return (engine == null ? runsDocker : engine == EngineKind.DOCKER)
                 ? new LinuxDockerHost(shell, clock)
                 : new SkepHost(shell, clock);
+    }
+
+    /** Returns whether ssh reaches a host through a jump host or another proxy. */
+    public boolean usesProxy(SshTarget target) throws IOException {
+        return ssh.usesProxy(target);
     }
 
     private static boolean isWindows(PowerShell shell) {

@@ -2,6 +2,7 @@ package io.skep.provision.host;
 
 import io.skep.common.JsonView;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,23 @@ final class LinuxScript {
                 .set("ADDRESS", address)
                 .set("PORT", Integer.toString(port))
                 .set("LINE", line);
+    }
+
+    static LinuxScript reach(Collection<PeerResponses.PeerPort> ports) throws IOException {
+        return load("reach")
+                .set(
+                        "TARGETS",
+                        String.join(
+                                "\n",
+                                ports.stream().map(PeerResponses.PeerPort::line).toList()));
+    }
+
+    static LinuxScript socketAccess() throws IOException {
+        return load("socket-access");
+    }
+
+    static LinuxScript grantSocketAccess(String group) {
+        return new LinuxScript("gpasswd --add \"$SUDO_USER\" \"$GROUP\"\n").set("GROUP", group);
     }
 
     /** Reads the package from standard input. */

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * A Windows host that runs Docker Engine as the service {@code docker}. dockerd does not start if a setting is both a
@@ -18,12 +19,13 @@ final class WindowsDockerHost implements HostDriver {
 
     private final PowerShell shell;
     private final InstantSource clock;
-    private final ApiClient api;
+    private final WindowsApiClient api;
 
-    WindowsDockerHost(PowerShell shell, InstantSource clock) {
+    WindowsDockerHost(PowerShell shell, Consumer<String> notices, InstantSource clock) {
         this.shell = shell;
         this.clock = clock;
-        this.api = HostApis.overSsh(() -> shell.open("docker --host npipe:////./pipe/docker_engine system dial-stdio"));
+        this.api = new WindowsApiClient(
+                () -> shell.open("docker --host npipe:////./pipe/docker_engine system dial-stdio"), notices, clock);
     }
 
     @Override
@@ -33,6 +35,10 @@ final class WindowsDockerHost implements HostDriver {
 
     @Override
     public HostFacts observe() throws IOException {
+        return api.reconnecting(this::readFacts);
+    }
+
+    private HostFacts readFacts() throws IOException {
         FactLines host = new FactLines(run("machine", Map.of()));
         String architecture = host.text("architecture");
         MachineFacts machine = host.machine(

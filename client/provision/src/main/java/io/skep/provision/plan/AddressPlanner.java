@@ -76,6 +76,11 @@ public final class AddressPlanner {
         return written.matches("\\d+(\\.\\d+){3}|.*:.*") ? written : advertised;
     }
 
+    /** Returns the endpoint of a host's docker context over TLS. */
+    public static String tlsEndpoint(InventoryHost host, String advertised) {
+        return "tcp://" + withPort(endpoint(host, advertised), DaemonSettings.API_PORT);
+    }
+
     /** Returns the networks that a host is on or has a route to, without those of containers. */
     static List<Subnet> lan(MachineFacts machine) {
         return Stream.concat(machine.addresses().stream(), machine.routes().stream())

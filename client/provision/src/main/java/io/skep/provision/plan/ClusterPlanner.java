@@ -253,9 +253,7 @@ public final class ClusterPlanner {
     private Map<String, String> contexts() {
         Map<String, String> contexts = new LinkedHashMap<>();
         for (HostPlan host : hosts) {
-            String endpoint = "tcp://"
-                    + AddressPlanner.withPort(
-                            AddressPlanner.endpoint(host.host(), host.address()), DaemonSettings.API_PORT);
+            String endpoint = AddressPlanner.tlsEndpoint(host.host(), host.address());
             contexts.put(inventory.name() + "-" + host.facts().machine().safeName(), endpoint);
             if (host.host().isManager()) {
                 contexts.putIfAbsent(inventory.name(), endpoint);

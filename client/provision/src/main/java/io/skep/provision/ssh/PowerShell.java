@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,10 +41,12 @@ public final class PowerShell {
 
     private final SshClient ssh;
     private final SshTarget target;
+    private final Consumer<String> notices;
 
-    public PowerShell(SshClient ssh, SshTarget target) {
+    public PowerShell(SshClient ssh, SshTarget target, Consumer<String> notices) {
         this.ssh = ssh;
         this.target = target;
+        this.notices = notices;
     }
 
     /**
@@ -57,7 +60,7 @@ public final class PowerShell {
         StringBuilder input = new StringBuilder(encode(script)).append('\n');
         variables.forEach((name, value) ->
                 input.append(name).append(':').append(encode(value)).append('\n'));
-        SshProcess.Result result = ssh.start(target, COMMAND)
+        SshProcess.Result result = ssh.start(target, COMMAND, notices)
                 .finish(out -> out.write(input.toString().getBytes(StandardCharsets.US_ASCII)), timeout);
         Matcher outcome = RESULT.matcher(result.output());
         if (!outcome.find()) {

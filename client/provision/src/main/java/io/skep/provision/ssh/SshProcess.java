@@ -24,7 +24,7 @@ public final class SshProcess implements EngineConnection {
     private static final int ERROR_LENGTH_MAX = 4000;
 
     /** A line of standard error that is no error, and that the user should see at once. */
-    private static final Pattern NOTICE = Pattern.compile("@skep-notice (.*)\n");
+    private static final Pattern NOTICE = Pattern.compile("@skep-notice (.*)\r?\n");
 
     /** Writes the standard input of a command. */
     @FunctionalInterface

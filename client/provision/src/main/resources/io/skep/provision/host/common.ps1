@@ -8,6 +8,7 @@ $state = Join-Path $configDirectory 'skep-cluster'
 $managedFile = Join-Path $state 'docker.json'
 $commandFile = Join-Path $state 'docker.command'
 $restartFile = Join-Path $state 'docker.restart'
+$containersFile = Join-Path $state 'docker.containers'
 
 function Get-DockerService { Get-CimInstance Win32_Service -Filter "Name='docker'" }
 

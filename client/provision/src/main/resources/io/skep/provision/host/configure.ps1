@@ -26,6 +26,34 @@ function Restart-Docker {
   throw 'no response within 5 minutes'
 }
 
+# Returns the names of the containers that docker ps lists with the given options.
+function Get-Containers($options) {
+  $ErrorActionPreference = 'Continue'
+  docker --host npipe:////./pipe/docker_engine ps --format '{{.Names}}' $options 2>$null
+}
+
+# Records the running containers, except swarm tasks. The file outlasts an interrupted run.
+function Save-Containers {
+  if ((Get-DockerService).State -ne 'Running') { return }
+  $tasks = @(Get-Containers '--filter=label=com.docker.swarm.task.id')
+  Get-Containers '--filter=status=running' | Where-Object { $tasks -cnotcontains $_ } |
+    ForEach-Object { [IO.File]::AppendAllText($containersFile, "$_`n") }
+}
+
+# Starts the recorded containers that still exist, oldest first. Returns the names of those that fail.
+function Start-Containers {
+  if (-not [IO.File]::Exists($containersFile)) { return }
+  $recorded = [IO.File]::ReadAllLines($containersFile)
+  $names = @(Get-Containers '--all' | Where-Object { $recorded -ccontains $_ })
+  [Array]::Reverse($names)
+  $ErrorActionPreference = 'Continue'
+  foreach ($name in $names) {
+    docker --host npipe:////./pipe/docker_engine start $name 2>&1 | Out-Null
+    if ($LASTEXITCODE -ne 0) { $name }
+  }
+  [IO.File]::Delete($containersFile)
+}
+
 foreach ($directory in $certificates, $state) {
   [void][IO.Directory]::CreateDirectory($directory)
   # Only SYSTEM and the administrators.
@@ -33,8 +61,14 @@ foreach ($directory in $certificates, $state) {
   if ($LASTEXITCODE -ne 0) { throw "failed to restrict access to ${directory}: icacls exited with $LASTEXITCODE" }
 }
 # Held until this process ends.
-try { $global:lock = [IO.File]::Open((Join-Path $state 'lock'), 'OpenOrCreate', 'Write', 'None') }
-catch { throw 'another skep cluster command is working on this host' }
+foreach ($attempt in 0..600) {
+  try { $global:lock = [IO.File]::Open((Join-Path $state 'lock'), 'OpenOrCreate', 'Write', 'None'); break }
+  catch [IO.IOException] { if ($attempt -eq 600) { throw 'another skep cluster command is working on this host' } }
+  if ($attempt -eq 0) {
+    [Console]::Error.WriteLine('@skep-notice waiting up to 10 minutes for another skep cluster command to finish on this host')
+  }
+  Start-Sleep 1
+}
 
 $contents = [ordered]@{
   $certificateFiles[0] = $CA
@@ -48,6 +82,7 @@ $saved = @{}
 foreach ($path in $contents.Keys) { if ([IO.File]::Exists($path)) { $saved[$path] = [IO.File]::ReadAllBytes($path) } }
 $savedCommand = (Get-DockerService).PathName
 
+if ($RESTART) { Save-Containers }
 [IO.File]::WriteAllText($restartFile, '')
 try {
   # The original command is stored before it is replaced, and forgotten after it is restored.
@@ -59,6 +94,7 @@ try {
   Set-ServiceCommand $COMMAND
   if ($RESTART) {
     Restart-Docker
+    $stopped = @(Start-Containers)
     Set-Service docker -StartupType Automatic
     [IO.File]::Delete($restartFile)
   }
@@ -66,6 +102,8 @@ try {
   $cause = $_.Exception.Message
   foreach ($path in $contents.Keys) { Set-Bytes $path $saved[$path] }
   Set-ServiceCommand $savedCommand
-  if ($RESTART) { try { Restart-Docker } catch { $cause += '; it does not start with the previous one either' } }
+  if ($RESTART) { try { Restart-Docker; $stopped = @(Start-Containers) } catch { $cause += '; it does not start with the previous one either' } }
+  if ($stopped) { $cause += "; these containers did not start again: $($stopped -join ', ')" }
   throw "docker rejected the new configuration ($cause); the previous one is back in place"
 }
+if ($stopped) { throw "Docker was restarted, but these containers did not start again: $($stopped -join ', '); docker start shows why" }

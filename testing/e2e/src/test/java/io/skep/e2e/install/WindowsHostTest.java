@@ -61,11 +61,16 @@ class WindowsHostTest {
             DaemonFiles secured = secured(lab, host, before);
             FirewallRule rule = new FirewallRule(lab.net() + ".0/24", 7946, "udp");
             driver.openFirewall(before, "Ethernet 2", List.of(rule));
+            host.dockerAsRoot("load", "-i", lab.image().toString()).expect();
+            host.shell(
+                            "docker run -d --name web --network none --stop-signal KILL bb:1 httpd -f; docker create bb:1 httpd -f")
+                    .expect();
             driver.configure(before, secured, true);
             DaemonFiles broken = new DaemonFiles(Map.of("log-level", "loud"), Map.of("log-level", "info"), "", "", "");
             assertThatThrownBy(() -> driver.configure(before, broken, true))
                     .hasMessageContaining("the service stopped")
                     .hasMessageEndingWith("); the previous one is back in place");
+            assertThat(host.shell("docker ps --format '{{.Names}}'").expect()).isEqualTo("web");
 
             assertThat(lab.shell(". skep-certs/machines/win1/client/env.sh; docker info --format '{{.Labels}}'")
                             .expect())

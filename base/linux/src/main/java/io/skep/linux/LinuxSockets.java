@@ -26,6 +26,7 @@ public final class LinuxSockets {
     public static final int IPPROTO_RAW = 255;
 
     private static final int AF_UNIX = 1;
+    private static final int AF_PACKET = 17;
     private static final int SOCK_NONBLOCK = 0x800;
     private static final int SOCK_CLOEXEC = 0x80000;
     private static final int SOL_SOCKET = 1;
@@ -100,6 +101,25 @@ public final class LinuxSockets {
             if (!done) {
                 LinuxFiles.close(descriptor);
             }
+        }
+    }
+
+    /** Returns a non-blocking socket for the Ethernet frames of one type on one interface. */
+    public static int packetSocket(int interfaceIndex, short etherType) throws LinuxException {
+        // A sockaddr_ll. With protocol 0, the socket receives nothing before it is bound.
+        byte[] name = ByteBuffer.allocate(20)
+                .putShort(2, etherType)
+                .order(ByteOrder.nativeOrder())
+                .putShort(0, (short) AF_PACKET)
+                .putInt(4, interfaceIndex)
+                .array();
+        int descriptor = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK, 0);
+        try (NativeCall call = new NativeCall()) {
+            call.check(call.call(BIND, descriptor, call.pointer(name), name.length), "bind a packet socket");
+            return descriptor;
+        } catch (LinuxException e) {
+            LinuxFiles.close(descriptor);
+            throw e;
         }
     }
 

@@ -12,7 +12,7 @@ final class HelpLayout {
             new Section("Deploy applications", List.of("stack", "job", "secret", "config", "registry")),
             new Section("Monitor and troubleshoot", List.of("status", "why", "top", "dashboard", "net", "doctor")),
             new Section("Manage data", List.of("volume", "backup")),
-            new Section("Manage the cluster", List.of("cluster", "node", "devices", "access", "certs")),
+            new Section("Manage the cluster", List.of("cluster", "node", "address", "devices", "access", "certs")),
             new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
 
     private record Section(String heading, List<String> commands) {}

@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import io.skep.cli.access.AccessCommand;
+import io.skep.cli.address.AddressCommand;
 import io.skep.cli.backup.BackupCommand;
 import io.skep.cli.backup.RestoreCommand;
 import io.skep.cli.certs.CertsCommand;
@@ -100,6 +101,7 @@ public final class Main implements Runnable {
     private static Map<String, Supplier<CommandLine>> subcommands(CommandContext raw, CommandContext terminal) {
         Map<String, Supplier<CommandLine>> all = new LinkedHashMap<>();
         all.put("access", () -> AccessCommand.commandLine(terminal));
+        all.put("address", () -> AddressCommand.commandLine(terminal));
         all.put("backup", () -> BackupCommand.commandLine(terminal));
         all.put("certs", () -> CertsCommand.commandLine(terminal));
         all.put("cluster", () -> ClusterCommand.commandLine(raw));

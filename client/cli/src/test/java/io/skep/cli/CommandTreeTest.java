@@ -22,6 +22,8 @@ class CommandTreeTest {
             "access grant",
             "access revoke",
             "access socket",
+            "address set",
+            "address unset",
             "backup create",
             "backup configure",
             "backup cancel",

@@ -32,6 +32,7 @@ import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.StatusEndpoints;
 import io.skep.api.status.UsageEndpoints;
 import io.skep.api.swarm.BalanceEndpoints;
+import io.skep.api.swarm.FloatingAddressEndpoints;
 import io.skep.api.swarm.JobEndpoints;
 import io.skep.api.swarm.NetworkEndpoints;
 import io.skep.api.swarm.NodeEndpoints;
@@ -88,6 +89,7 @@ public final class Routes {
                 .addTo(router);
         new FileTreeEndpoints(node, _ -> true).addTo(router);
         new FeatureEndpoints(node).addTo(router);
+        new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
@@ -137,6 +139,7 @@ public final class Routes {
                                 >= Role.OPERATOR_VALUE)
                 .addTo(router);
         new FeatureEndpoints(node).addTo(router);
+        new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;

@@ -82,6 +82,7 @@ final class Daemon {
     private final LoadedConfiguration atStart;
     private volatile Configuration configuration;
     private @Nullable EngineExecutor executor;
+    private @Nullable NodeRunner swarmNode;
     private String withoutExecutor = "";
     private volatile @Nullable ServerCertificates certificates;
 
@@ -165,7 +166,7 @@ final class Daemon {
         EngineInfo info = engineInfo(dataDirectory.engineId());
         ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy()));
         // Closed before the API server, so that requests are still served during the leadership transfer.
-        register("node", node);
+        swarmNode = register("node", node);
         EngineExecutor tasks = executor;
         if (tasks != null) {
             tasks.setFileTrees(node.taskFileTrees());
@@ -390,6 +391,9 @@ final class Daemon {
     private int stop() {
         LOG.info("stopping");
         serviceManager.stopping();
+        if (swarmNode != null) {
+            swarmNode.releaseFloatingAddress();
+        }
         if (executor != null) {
             hostShutdown.stopContainersIfNeeded(executor);
         }

@@ -1,5 +1,6 @@
 package io.skep.node;
 
+import io.skep.network.kernel.Netlink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -44,9 +45,19 @@ final class LanAddresses {
                     .filter(each -> !passing.contains(HexFormat.of().formatHex(each.getAddress())))
                     .sorted(Comparator.comparing(each -> HexFormat.of().formatHex(each.getAddress())))
                     .forEach(found::add);
+            found.removeAll(floatingAddresses(link));
             return found;
         } catch (IOException e) {
             return List.of();
+        }
+    }
+
+    private static List<InetAddress> floatingAddresses(NetworkInterface link) throws IOException {
+        if (link.getInterfaceAddresses().stream().noneMatch(each -> each.getNetworkPrefixLength() == 32)) {
+            return List.of();
+        }
+        try (Netlink netlink = Netlink.open()) {
+            return netlink.floatingAddresses();
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ public final class LanDnsService implements AutoCloseable {
     private boolean warned;
     private ClusterNames told = ClusterNames.getDefaultInstance();
     private @Nullable InetAddress advertised;
+    private @Nullable InetAddress floating;
     private List<InetAddress> own = List.of();
 
     /**
@@ -71,6 +73,12 @@ public final class LanDnsService implements AutoCloseable {
         refreshAddresses();
     }
 
+    /** Also listens on the floating address, which is null unless this node holds it. */
+    synchronized void setFloatingAddress(@Nullable InetAddress address) {
+        floating = address;
+        refreshAddresses();
+    }
+
     /** Publishes the records that a manager has sent. */
     synchronized void update(ClusterNames names) {
         if (!names.equals(told)) {
@@ -94,7 +102,7 @@ public final class LanDnsService implements AutoCloseable {
             own = now;
             publish();
         }
-        server.listen(now);
+        server.listen(Stream.concat(now.stream(), Stream.ofNullable(floating)).toList());
     }
 
     private void publish() {

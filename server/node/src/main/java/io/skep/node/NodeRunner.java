@@ -30,6 +30,7 @@ import io.skep.registry.files.ManagerFileTrees;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Access;
 import io.skep.wire.Cluster;
+import io.skep.wire.FloatingAddressReport;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -238,6 +239,28 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     @Override
     public List<NodeConditions.Active> conditions() {
         return settings.conditions().all();
+    }
+
+    @Override
+    public FloatingAddressReport floatingAddress() {
+        return phase instanceof Phase.Active(RunningNode node)
+                ? node.floatingAddress().report()
+                : FloatingAddressReport.getDefaultInstance();
+    }
+
+    @Override
+    public void probeFloatingAddress(String address) throws IOException, InterruptedException {
+        if (!(phase instanceof Phase.Active(RunningNode node))) {
+            throw SwarmErrors.notInSwarm();
+        }
+        node.floatingAddress().linkFor(address).requireUnused();
+    }
+
+    /** Hands over the floating address, because the daemon is about to stop. */
+    public void releaseFloatingAddress() {
+        if (phase instanceof Phase.Active(RunningNode node)) {
+            node.floatingAddress().close();
+        }
     }
 
     @Override
@@ -722,6 +745,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     .count();
             throw SwarmErrors.leavingManager(reachable, members.size() - reachable);
         }
+        node.floatingAddress().close();
         node.stopAgent();
         node.leaveQuorum();
     }

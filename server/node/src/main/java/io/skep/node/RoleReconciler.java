@@ -51,7 +51,7 @@ final class RoleReconciler {
     /** Receives the changes that affect the node's agent. */
     interface Listener {
         /** The manager has become part of the cluster. Called with the state lock held. */
-        void onManagerReady();
+        void onManagerReady(Manager manager);
 
         /** The manager has restarted at a new address. */
         void onManagerMoved();
@@ -381,7 +381,7 @@ final class RoleReconciler {
             }
             managerReady = true;
             error = "";
-            listener.onManagerReady();
+            listener.onManagerReady(ready);
         }
     }
 

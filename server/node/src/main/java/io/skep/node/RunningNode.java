@@ -30,6 +30,7 @@ import io.skep.registry.RemoteRegistry;
 import io.skep.registry.files.FileTreeReplicator;
 import io.skep.registry.files.RemoteFileTrees;
 import io.skep.store.Consensus.Member;
+import io.skep.wire.FloatingAddressReport;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeDevices;
@@ -73,6 +74,7 @@ final class RunningNode implements AutoCloseable {
     private final LocationTracker location;
     private final RoleReconciler role;
     private final ManagerDiscovery discovery;
+    private final FloatingAddressService floatingAddress;
     private final NodeThreads threads = new NodeThreads();
 
     /**
@@ -122,6 +124,20 @@ final class RunningNode implements AutoCloseable {
                 settings, directory, credentials, known, location, backups, threads, new RoleEvents(), stateLock);
         this.discovery = new ManagerDiscovery(
                 settings, directory, credentials, known, location, role, health, threads, () -> agent, stateLock);
+        this.floatingAddress = new FloatingAddressService(
+                settings,
+                credentials.current().identity().nodeId(),
+                directory.floatingAddress(),
+                role,
+                location,
+                this::refreshDescription);
+    }
+
+    private void refreshDescription() {
+        Agent running = agent;
+        if (running != null) {
+            running.refreshDescription();
+        }
     }
 
     /** Starts the agent and the background threads. */
@@ -149,6 +165,7 @@ final class RunningNode implements AutoCloseable {
             settings.lanNames().start(location.current().advertise().host());
         }
         role.start();
+        floatingAddress.start(threads);
         threads.start("node-watch", location::watch);
         threads.start("node-find-managers", discovery::findManagers);
         threads.start("node-file-trees", this::replicateFileTrees);
@@ -178,6 +195,10 @@ final class RunningNode implements AutoCloseable {
 
     RoleReconciler role() {
         return role;
+    }
+
+    FloatingAddressService floatingAddress() {
+        return floatingAddress;
     }
 
     ManagerBackups backups() {
@@ -266,6 +287,7 @@ final class RunningNode implements AutoCloseable {
     /** Stops the node; a leader transfers leadership first. */
     @Override
     public void close() {
+        floatingAddress.close();
         registry.close();
         remoteFileTrees.close();
         synchronized (stateLock) {
@@ -315,7 +337,12 @@ final class RunningNode implements AutoCloseable {
                         settings.genericResources(),
                         executor == null ? List.of() : executor.drivers())
                 .get();
-        return HostReport.addTo(host.toBuilder(), settings.conditions())
+        NodeDescription.Builder description = host.toBuilder();
+        FloatingAddressReport floating = floatingAddress.report();
+        if (!floating.getAddress().isEmpty()) {
+            description.setFloatingAddress(floating);
+        }
+        return HostReport.addTo(description, settings.conditions())
                 .addAllAddresses(
                         LanAddresses.find(
                                         settings.lanInterface(),
@@ -398,7 +425,8 @@ final class RunningNode implements AutoCloseable {
     /** Passes the manager's changes to the agent, which may not have started yet. */
     private final class RoleEvents implements RoleReconciler.Listener {
         @Override
-        public void onManagerReady() {
+        public void onManagerReady(Manager manager) {
+            floatingAddress.watch(manager);
             if (agent != null) {
                 agent.onManagerReachable();
             }

@@ -65,6 +65,7 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
         this(interfaces, Set.of(), Set.of());
     }
 
+    /** Reads the host's addresses, without the cluster's floating address. */
     static SwarmAddresses ofHost() {
         try (Netlink netlink = Netlink.open()) {
             List<Interface> found = new ArrayList<>();
@@ -80,7 +81,8 @@ record SwarmAddresses(List<Interface> interfaces, Set<InetAddress> leased, Set<I
                     }
                 }
             }
-            return new SwarmAddresses(found, new HashSet<>(netlink.leasedAddresses()), withoutSubnet);
+            Set<InetAddress> floating = new HashSet<>(netlink.floatingAddresses());
+            return new SwarmAddresses(found, new HashSet<>(netlink.leasedAddresses()), withoutSubnet).without(floating);
         } catch (IOException e) {
             throw new SwarmException(Kind.INTERNAL, "failed to read the host's addresses: " + e.getMessage());
         }

@@ -178,6 +178,11 @@ final class SwarmDirectory {
         AtomicFiles.deleteTree(raft());
     }
 
+    /** Returns the file of the {@link FloatingAddressSetting}. */
+    Path floatingAddress() {
+        return directory.resolve("floating-address");
+    }
+
     Path fileTrees() {
         return directory.resolve("files");
     }

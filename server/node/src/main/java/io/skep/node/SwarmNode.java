@@ -10,6 +10,7 @@ import io.skep.registry.files.ManagerFileTrees;
 import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import io.skep.wire.ClusterSpec;
+import io.skep.wire.FloatingAddressReport;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.Peer;
 import java.io.IOException;
@@ -121,6 +122,20 @@ public interface SwarmNode {
     /** Returns the current conditions of this node. */
     default List<NodeConditions.Active> conditions() {
         return List.of();
+    }
+
+    /** Returns this node's current part in the election for the floating address. */
+    default FloatingAddressReport floatingAddress() {
+        return FloatingAddressReport.getDefaultInstance();
+    }
+
+    /**
+     * Checks that an IPv4 address is on this node's LAN and that no host there uses it.
+     *
+     * @throws IOException with the reason why it cannot be the floating address
+     */
+    default void probeFloatingAddress(String address) throws IOException, InterruptedException {
+        throw new IOException("this node cannot probe its LAN");
     }
 
     /** Returns the access control rules that this node last received; empty if it never received any. */

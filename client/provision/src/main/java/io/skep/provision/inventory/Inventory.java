@@ -9,12 +9,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param daemon the {@code daemon.json} settings that all hosts share, including the LAN domain
  * @param volumePolicy {@code pinned} or {@code docker}
+ * @param floatingAddress empty to leave the cluster's setting as it is
  */
 public record Inventory(
         String name,
         List<InventoryHost> hosts,
         Map<String, Object> daemon,
         String volumePolicy,
+        String floatingAddress,
         @Nullable BackupTarget backup,
         @Nullable StorageSection storage) {
     /**

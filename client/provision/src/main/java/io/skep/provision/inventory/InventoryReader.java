@@ -2,6 +2,7 @@ package io.skep.provision.inventory;
 
 import io.skep.common.DurationText;
 import io.skep.common.Subnet;
+import io.skep.common.network.FloatingAddressSyntax;
 import io.skep.config.DaemonJsonCheck;
 import io.skep.http.JsonText;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
@@ -60,7 +61,16 @@ public final class InventoryReader {
 
     static Inventory parse(YamlValue document) throws YamlException {
         Mapping top = document.asMapping("the file");
-        top.allowOnly(List.of("name", "user", "hosts", "daemon", "lan-domain", "volume-policy", "backup", "storage"));
+        top.allowOnly(List.of(
+                "name",
+                "user",
+                "hosts",
+                "daemon",
+                "lan-domain",
+                "floating-address",
+                "volume-policy",
+                "backup",
+                "storage"));
         String name = top.require("name").asText("name");
         String nameError = nameError(name);
         if (nameError != null) {
@@ -91,8 +101,28 @@ public final class InventoryReader {
                 hosts,
                 daemon,
                 choice(top, "volume-policy", "pinned", "docker"),
+                floatingAddress(top.get("floating-address"), hosts),
                 backup == null ? null : backup(backup.asMapping("backup")),
                 storage);
+    }
+
+    private static String floatingAddress(@Nullable YamlValue value, List<InventoryHost> hosts) throws YamlException {
+        if (value == null) {
+            return "";
+        }
+        String address = value.asText("floating-address");
+        try {
+            var _ = FloatingAddressSyntax.parse(address);
+        } catch (IllegalArgumentException e) {
+            throw value.position().error(String.valueOf(e.getMessage()));
+        }
+        if (hosts.stream()
+                .anyMatch(
+                        host -> host.name().equals(address) || host.advertise().equals(address))) {
+            throw value.position()
+                    .error("floating-address " + address + " is the address of a host; choose an unused address");
+        }
+        return address;
     }
 
     private static String defaultUser(@Nullable YamlValue value) throws YamlException {

@@ -86,6 +86,7 @@ final class InventoryValuesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             lan-domain: .lan                         | invalid lan-domain ".lan": expected a domain such as home
+            floating-address: 10.0.0.9/24            | invalid floating address "10.0.0.9/24": expected an IPv4 address of the LAN without a prefix length, such as 192.168.1.250
             volume-policy: shared                    | invalid volume-policy "shared": expected pinned or docker
             daemon: {log-opts: {splunk-token: x}}    | "log-opts" contains a secret; set it in the host's own daemon.json, where it is kept
             backup: {repository: b}                  | invalid repository "b": expected an absolute directory, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET

@@ -100,6 +100,7 @@ public final class CommandHandler {
             case REPORT_VOLUME -> VolumeOperations.report(transaction, now, command.getReportVolume());
             case ROTATE_DATA -> rotations.rotate(transaction, now, command.getRotateData());
             case UPDATE_BALANCE -> BalanceCommands.update(transaction, now, command.getUpdateBalance());
+            case SET_FLOATING_ADDRESS -> FloatingAddressCommands.set(transaction, command.getSetFloatingAddress());
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,

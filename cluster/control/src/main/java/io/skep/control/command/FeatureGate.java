@@ -150,6 +150,10 @@ public final class FeatureGate {
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;
             case UPDATE_BALANCE -> of(command.getUpdateBalance());
+            case SET_FLOATING_ADDRESS ->
+                command.getSetFloatingAddress().getAddress().isEmpty()
+                        ? null
+                        : new Feature("a floating address", FeatureLevel.APPLICATIONS);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
             case UPDATE_SERVICE ->

@@ -55,6 +55,7 @@ public record StatusFinding(
         MANAGER,
         NODE,
         CONDITION,
+        ADDRESS,
         SERVICE,
         UPDATE,
         CERTIFICATE,

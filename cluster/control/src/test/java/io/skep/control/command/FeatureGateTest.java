@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
@@ -19,6 +20,7 @@ import io.skep.wire.PluginDescription;
 import io.skep.wire.Registry;
 import io.skep.wire.RunJob;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.SetFloatingAddress;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateNodeRequest;
 import io.skep.wire.UpdateRegistry;
@@ -110,6 +112,34 @@ class FeatureGateTest {
                 .isEqualTo(1);
         leader.run(registry(true));
         assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(2);
+    }
+
+    private void setFloatingAddress(String address) {
+        leader.run(Command.newBuilder()
+                .setSetFloatingAddress(SetFloatingAddress.newBuilder().setAddress(address)));
+    }
+
+    @Test
+    void aFloatingAddressNeedsLevelFiveAndARejectedOneRaisesNoLevel() {
+        setFloatingAddress("");
+        upgrade("elm", 4);
+        upgrade("ash", 5);
+        assertThatThrownBy(() -> setFloatingAddress("192.0.2.9"))
+                .hasMessageStartingWith(
+                        "a floating address needs feature level 5 on all managers; upgrade Skep on elm");
+
+        upgrade("elm", 5);
+        for (String invalid :
+                List.of("oak", "192.0.2.9/24", "192.0.2.09", "192.0.2", "fd00::9", "127.0.0.2", "224.0.0.1")) {
+            assertThatThrownBy(() -> setFloatingAddress(invalid))
+                    .hasMessageStartingWith("invalid floating address \"" + invalid + "\": expected an IPv4 address");
+        }
+        assertThatThrownBy(() -> setFloatingAddress("192.0.2.1")).hasMessageContaining("is in use by node ");
+        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(1);
+
+        setFloatingAddress("192.0.2.9");
+        assertThat(Lookups.requireCluster(leader.state()).getFloatingAddress()).isEqualTo("192.0.2.9");
+        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(5);
     }
 
     @Test

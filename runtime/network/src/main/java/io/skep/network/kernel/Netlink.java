@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,7 @@ public final class Netlink implements AutoCloseable {
 
     public static final int REQUEST = 1;
     public static final int ACKNOWLEDGE = 4;
+    private static final int REPLACE = 0x100;
     static final int EXCLUSIVE = 0x200;
     public static final int CREATE = 0x400;
     public static final int APPEND = 0x800;
@@ -81,6 +83,8 @@ public final class Netlink implements AutoCloseable {
 
     private static final int ADDRESS_ADDRESS = 1;
     private static final int ADDRESS_LOCAL = 2;
+    private static final int ADDRESS_CACHE_INFO = 6;
+    private static final int IFA_F_DEPRECATED = 0x20;
     private static final int IFA_F_PERMANENT = 0x80;
     private static final int ADDRESS_BROADCAST = 4;
     private static final int ADDRESS_NO_DUPLICATE_DETECTION = 2;
@@ -151,8 +155,20 @@ public final class Netlink implements AutoCloseable {
     }
 
     public Optional<Link> link(String name) throws IOException {
-        NetlinkMessage message =
-                new NetlinkMessage(GET_LINK, REQUEST).link(0, 0, 0, 0).attribute(LINK_NAME, name);
+        return findLink(new NetlinkMessage(GET_LINK, REQUEST).link(0, 0, 0, 0).attribute(LINK_NAME, name));
+    }
+
+    /** Returns the interface that has an address. */
+    public Optional<Link> linkWith(InetAddress address) throws IOException {
+        for (Map.Entry<Integer, List<Subnet>> each : addresses().entrySet()) {
+            if (each.getValue().stream().anyMatch(own -> own.address().equals(address))) {
+                return findLink(new NetlinkMessage(GET_LINK, REQUEST).link(0, each.getKey(), 0, 0));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Link> findLink(NetlinkMessage message) throws IOException {
         try {
             return Optional.of(link(request(message, NEW_LINK).getFirst()));
         } catch (LinuxException e) {
@@ -375,6 +391,62 @@ public final class Netlink implements AutoCloseable {
         execute(message, "delete address " + address + " from interface " + index);
     }
 
+    /**
+     * Adds or renews a floating address: an IPv4 /32 that the kernel removes after its lifetime. It is deprecated from
+     * the start, which has no effect on IPv4, and tells it apart from a DHCP lease even after a crash.
+     */
+    public void renewFloatingAddress(int index, InetAddress address, int lifetimeSeconds) throws IOException {
+        // An ifa_cacheinfo, which starts with the preferred and the valid lifetime.
+        byte[] lifetimes = ByteBuffer.allocate(16)
+                .order(ByteOrder.nativeOrder())
+                .putInt(0)
+                .putInt(lifetimeSeconds)
+                .array();
+        execute(
+                floatingAddress(NEW_ADDRESS, CREATE | REPLACE, index, address).attribute(ADDRESS_CACHE_INFO, lifetimes),
+                "add address " + Subnet.text(address));
+    }
+
+    /** Deletes a floating address, if it exists. */
+    public void deleteFloatingAddress(int index, InetAddress address) throws IOException {
+        try {
+            execute(floatingAddress(DELETE_ADDRESS, 0, index, address), "delete address " + Subnet.text(address));
+        } catch (LinuxException e) {
+            if (e.errno() != LinuxException.EADDRNOTAVAIL && e.errno() != LinuxException.ENODEV) {
+                throw e;
+            }
+        }
+    }
+
+    private static NetlinkMessage floatingAddress(int type, int flags, int index, InetAddress address) {
+        return new NetlinkMessage(type, REQUEST | ACKNOWLEDGE | flags)
+                .bytes(LinuxSockets.AF_INET, 32, 0, 0)
+                .number(index)
+                .attribute(ADDRESS_LOCAL, address.getAddress())
+                .attribute(ADDRESS_ADDRESS, address.getAddress());
+    }
+
+    /** Returns the addresses that {@link #renewFloatingAddress} has added. */
+    public List<InetAddress> floatingAddresses() throws IOException {
+        return flatten(addressesWhere(Netlink::isFloating));
+    }
+
+    /** Returns the addresses of all links, except the floating ones. */
+    public List<InetAddress> ownAddresses() throws IOException {
+        return flatten(addressesWhere(message -> !isFloating(message)));
+    }
+
+    /** Returns whether an ifaddrmsg describes a floating address. */
+    static boolean isFloating(ByteBuffer message) {
+        return message.get(message.position()) == LinuxSockets.AF_INET
+                && message.get(message.position() + 1) == 32
+                && (addressFlags(message) & (IFA_F_DEPRECATED | IFA_F_PERMANENT)) == IFA_F_DEPRECATED;
+    }
+
+    private static int addressFlags(ByteBuffer message) {
+        return message.get(message.position() + 2) & 0xff;
+    }
+
     /** Returns the addresses of a link, each with its prefix. */
     public List<Subnet> addresses(int index) throws IOException {
         return addresses().getOrDefault(index, List.of());
@@ -382,27 +454,33 @@ public final class Netlink implements AutoCloseable {
 
     /** Returns the addresses of all links by their index, each with its prefix. */
     Map<Integer, List<Subnet>> addresses() throws IOException {
-        return addressesWithout(0);
+        return addressesWhere(_ -> true);
     }
 
     /** Returns all addresses with a limited lifetime, such as those from DHCP and router advertisements. */
     public List<InetAddress> leasedAddresses() throws IOException {
-        return addressesWithout(IFA_F_PERMANENT).values().stream()
+        return flatten(addressesWhere(message -> (addressFlags(message) & IFA_F_PERMANENT) == 0));
+    }
+
+    private static List<InetAddress> flatten(Map<Integer, List<Subnet>> addresses) {
+        return addresses.values().stream()
                 .flatMap(List::stream)
                 .map(Subnet::address)
                 .toList();
     }
 
-    private Map<Integer, List<Subnet>> addressesWithout(int excludedFlags) throws IOException {
+    private Map<Integer, List<Subnet>> addressesWhere(Predicate<ByteBuffer> included) throws IOException {
         Map<Integer, List<Subnet>> addresses = new HashMap<>();
         NetlinkMessage message = new NetlinkMessage(GET_ADDRESS, REQUEST | DUMP)
                 .bytes(0, 0, 0, 0)
                 .number(0);
         for (ByteBuffer each : request(message, NEW_ADDRESS)) {
+            if (!included.test(each)) {
+                continue;
+            }
             each.get();
             int length = each.get() & 0xff;
-            int flags = each.get() & 0xff;
-            each.get();
+            each.getShort();
             int index = each.getInt();
             byte[] found = null;
             for (Attribute attribute : attributes(each)) {
@@ -410,7 +488,7 @@ public final class Netlink implements AutoCloseable {
                     found = attribute.bytes();
                 }
             }
-            if (found != null && (flags & excludedFlags) == 0) {
+            if (found != null) {
                 addresses.computeIfAbsent(index, _ -> new ArrayList<>()).add(new Subnet(address(found), length));
             }
         }

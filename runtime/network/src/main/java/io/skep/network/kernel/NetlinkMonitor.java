@@ -58,10 +58,12 @@ public final class NetlinkMonitor implements AutoCloseable {
         return 1 << (number - 1);
     }
 
-    /** Reports each address that is added to or removed from a link of the namespace. */
+    /** Reports each address that is added to or removed from a link of the namespace, except floating ones. */
     public static NetlinkMonitor ofAddresses(NetworkNamespace namespace, Runnable changed) throws IOException {
         NetlinkMonitor monitor = new NetlinkMonitor();
-        return monitor.start(namespace, () -> monitor.subscribe(Netlink.ROUTE, ADDRESSES, _ -> true, changed));
+        return monitor.start(
+                namespace,
+                () -> monitor.subscribe(Netlink.ROUTE, ADDRESSES, each -> !Netlink.isFloating(each.body()), changed));
     }
 
     /**

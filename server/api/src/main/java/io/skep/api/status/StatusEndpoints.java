@@ -11,6 +11,7 @@ import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
@@ -132,6 +133,9 @@ public final class StatusEndpoints {
         // Without a quorum this node's new conditions do not reach the state.
         if (administrator) {
             findings.addAll(conditions(self, ownConditions()));
+            FloatingAddressStatus.of(state, members, selfId, node.floatingAddress())
+                    .finding()
+                    .ifPresent(findings::add);
         }
         for (Node other : nodes) {
             if (isReady(other) && !(administrator && other.getId().equals(selfId))) {

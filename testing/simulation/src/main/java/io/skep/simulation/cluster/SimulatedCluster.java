@@ -422,6 +422,7 @@ public final class SimulatedCluster {
                     if (gossip != null) {
                         gossip.check();
                     }
+                    new AddressSimulation(verdict, random("address")).run();
                     return;
                 }
             } else {

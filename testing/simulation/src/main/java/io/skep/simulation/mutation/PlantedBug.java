@@ -380,6 +380,18 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "countOfService(after.getServiceId(), load, 1); } loads.markChanged(load); capacityChanged = true;",
                     "countOfService(after.getServiceId(), load, 1); } loads.markChanged(load);"),
             new PlantedBug(
+                    "a holder renews the floating address after a freeze",
+                    "single address holder",
+                    "network/AddressElection",
+                    "holding && nowMillis - renewedMillis >= RENEWABLE_MILLIS",
+                    "false"),
+            new PlantedBug(
+                    "both holders keep the floating address after a partition",
+                    "address takeover",
+                    "network/AddressElection",
+                    "if (message.type() == MessageType.ANNOUNCE && outranked) { release(); standBy(nowMillis); }",
+                    "if (message.type() == MessageType.ANNOUNCE) {}"),
+            new PlantedBug(
                     "an idle leader keeps running steps",
                     "no livelock",
                     "control/ControlLoop",
@@ -413,7 +425,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
         String[] parts = source.split("/", 2);
         String group = switch (parts[0]) {
             case "common" -> "base";
-            case "gossip" -> "runtime";
+            case "gossip", "network" -> "runtime";
             default -> "cluster";
         };
         Path sources = home.resolve(group).resolve(parts[0]).resolve("src/main/java");

@@ -1,0 +1,34 @@
+package io.skep.cli.address;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep address unset}: removes the floating address. */
+@Command(
+        name = "unset",
+        description = "Remove the floating address.",
+        footer = "skep address unset",
+        mixinStandardHelpOptions = true)
+final class AddressUnsetCommand implements Callable<Integer> {
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    AddressUnsetCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        daemon.api().delete(AddressCommand.PATH);
+        terminal.out().println("The cluster has no floating address now.");
+        return CommandLine.ExitCode.OK;
+    }
+}

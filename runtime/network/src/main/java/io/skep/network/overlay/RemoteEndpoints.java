@@ -34,21 +34,13 @@ final class RemoteEndpoints {
 
     private static final int SWEEP_MILLIS = 10_000;
 
-    /** How long the host of orphaned endpoints has to reply to a ping. */
-    private static final int ORPHANED_MILLIS = 2000;
-
-    /** How long a daemon may take to restart and announce its endpoints again. */
-    private static final int ORPHANED_MILLIS_MAX = 60_000;
-
     private final Map<String, JoinedNetwork> networks;
     private final Supplier<NodeNetworkConfig> config;
     private final ServiceBindings bindings;
     private final OverlayEncryption encryption;
     private final OverlayTimer timer;
     private final ReachabilityMonitor reachability;
-
-    /** Names of the nodes whose daemon is down while their containers may be running. */
-    private final Set<String> orphanOwners = new HashSet<>();
+    private final DaemonOutages outages;
 
     private boolean watchScheduled;
 
@@ -69,6 +61,7 @@ final class RemoteEndpoints {
         this.bindings = bindings;
         this.encryption = encryption;
         this.timer = timer;
+        this.outages = new DaemonOutages(timer::after);
         this.reachability = new ReachabilityMonitor(pinger, timer.locked(this::onReachabilityChanged));
         timer.every(SWEEP_MILLIS, this::sweep);
     }
@@ -76,7 +69,7 @@ final class RemoteEndpoints {
     /** Records a gossip entry that maps an endpoint's addresses to its node. */
     void putPeer(JoinedNetwork joined, Gossip.Entry entry, PeerRecord record) {
         validate(record);
-        if (!orphanOwners.isEmpty()) {
+        if (!outages.isEmpty()) {
             // The managers have reassigned the orphan's address.
             removeOrphans(
                     joined, (endpoint, _) -> !endpoint.equals(entry.key()) && joined.hasSameAddress(endpoint, record));
@@ -154,16 +147,15 @@ final class RemoteEndpoints {
             joined.invalidateNames();
             bindings.changed(joined, null, remote == null ? null : remote.value());
         }
-        if (orphanOwners.add(entry.owner())) {
-            watchSoon();
-            timer.after(ORPHANED_MILLIS, () -> removeOrphansAt(host -> !reachability.isResponding(host)));
-            timer.after(ORPHANED_MILLIS_MAX, () -> removeOrphans(entry.owner()));
-        }
+        watchSoon();
+        outages.begin(
+                entry.owner(),
+                () -> removeOrphansAt(host -> !reachability.isResponding(host)),
+                () -> removeOrphans(entry.owner()));
         return true;
     }
 
     private void removeOrphans(String owner) {
-        orphanOwners.remove(owner);
         networks.values()
                 .forEach(each ->
                         removeOrphans(each, (_, remote) -> remote.owner().equals(owner)));
@@ -311,7 +303,7 @@ final class RemoteEndpoints {
             joined.peers.replaceAll((_, remote) -> remote.unconfirmed());
             joined.records.replaceAll((_, remote) -> remote.unconfirmed());
         }
-        timer.after(ORPHANED_MILLIS_MAX, this::expireUnconfirmed);
+        timer.after(DaemonOutages.RESTART_MILLIS, this::expireUnconfirmed);
     }
 
     private void expireUnconfirmed() {

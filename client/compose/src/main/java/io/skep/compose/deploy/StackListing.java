@@ -8,8 +8,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -72,7 +74,13 @@ public final class StackListing {
             throw new IOException("stack " + stack + " not found; see skep stack ls");
         }
         Map<String, String> nodes = new HashMap<>();
-        api.get("/nodes").list().forEach(node -> nodes.put(node.text("ID"), node.text("Description", "Hostname")));
+        Set<String> down = new HashSet<>();
+        for (JsonView node : api.get("/nodes").list()) {
+            nodes.put(node.text("ID"), node.text("Description", "Hostname"));
+            if (node.text("Status", "State").equals("down")) {
+                down.add(node.text("ID"));
+            }
+        }
         List<Task> rows = new ArrayList<>();
         services.forEach((name, service) -> {
             List<JsonView> tasks = shown(service, all);
@@ -87,7 +95,9 @@ public final class StackListing {
                         node,
                         task.text("DesiredState"),
                         DeployedService.state(task),
-                        task.text("Status", "Err"),
+                        down.contains(task.text("NodeID")) && !DeployedService.hasEnded(task)
+                                ? "node is down; this is the last state that it reported"
+                                : task.text("Status", "Err"),
                         DeployedService.hasEnded(task) ? List.of() : ports(service.service())));
             }
             if (tasks.isEmpty()) {

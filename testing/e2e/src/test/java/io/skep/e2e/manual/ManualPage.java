@@ -69,6 +69,13 @@ public final class ManualPage {
                 .toList();
     }
 
+    /** Returns the steps between a heading and the next one, including those that are marked as not run. */
+    public static List<Step> section(Path page, String heading) throws IOException {
+        String text = Files.readString(page);
+        String section = text.substring(text.indexOf(heading)).split("\n##", 2)[0];
+        return steps(page.toString(), section.replaceAll("<!-- not run.*-->", ""));
+    }
+
     /** Reads the element that starts at a line, and returns the line after it. */
     private int read(int start) {
         String line = lines.get(start);
@@ -152,10 +159,10 @@ public final class ManualPage {
         int line = start + 1;
         marked("before").forEach(marker -> steps.add(new Step(line, marker.text(), false)));
         String content = String.join("\n", block).stripTrailing();
-        marked("file")
-                .forEach(marker -> steps.add(new Step(
-                        line, "cat >" + marker.text() + " <<'END_OF_BLOCK'\n" + content + "\nEND_OF_BLOCK", false)));
         List<String> run = new ArrayList<>(marked("file").isEmpty() ? commands : List.of());
+        marked("file")
+                .forEach(marker ->
+                        run.add("cat >" + marker.text() + " <<'END_OF_BLOCK'\n" + content + "\nEND_OF_BLOCK"));
         for (Marker skipped : marked("not run")) {
             if (!run.removeIf(command -> command.startsWith(skipped.prefix()))
                     && !skipped.prefix().isEmpty()) {

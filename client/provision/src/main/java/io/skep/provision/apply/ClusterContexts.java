@@ -57,19 +57,22 @@ final class ClusterContexts {
             }
         });
         Map<String, String> contexts = new LinkedHashMap<>(plan.contexts());
+        List<String> warnings = new ArrayList<>(plan.warnings());
+        avoidUnreachableFloatingAddress(plan, contexts).ifPresent(warnings::add);
         List<String> names = new ArrayList<>();
         List<String> users = new ArrayList<>();
         for (HostPlan host : plan.hosts()) {
             SocketAccess access = overSsh.get(host.host());
             if (access != null) {
-                namesOf(plan, tlsEndpoint(host)).forEach(name -> contexts.put(name, sshEndpoint(host, access)));
+                contexts.replaceAll(
+                        (_, endpoint) -> endpoint.equals(tlsEndpoint(host)) ? sshEndpoint(host, access) : endpoint);
                 names.add(host.host().name());
                 if (!access.excludedUser().isEmpty()) {
                     users.add(access.excludedUser() + " on " + host.host().name());
                 }
             }
         }
-        if (names.isEmpty()) {
+        if (names.isEmpty() && contexts.equals(plan.contexts())) {
             return plan;
         }
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
@@ -80,8 +83,8 @@ final class ClusterContexts {
                 : !current.entrySet().containsAll(contexts.entrySet())) {
             steps.put(
                     ClusterStep.CONTEXTS,
-                    "write the docker contexts " + cluster + " and " + cluster + "-HOST, over ssh for "
-                            + String.join(", ", names));
+                    "write the docker contexts " + cluster + " and " + cluster + "-HOST"
+                            + (names.isEmpty() ? "" : ", over ssh for " + String.join(", ", names)));
         }
         if (!users.isEmpty()) {
             steps.put(
@@ -93,11 +96,43 @@ final class ClusterContexts {
                 plan.hosts(),
                 plan.failed(),
                 plan.problems(),
-                plan.warnings(),
+                warnings,
                 steps,
                 plan.removals(),
                 plan.addressPool(),
                 contexts);
+    }
+
+    /** Leaves the cluster's context at a manager if this computer is outside the LAN, and returns a warning then. */
+    private Optional<String> avoidUnreachableFloatingAddress(ClusterPlan plan, Map<String, String> contexts)
+            throws IOException {
+        String floating = floatingEndpoint(plan);
+        if (floating.isEmpty() || floating.equals(store.endpoint(cluster)) || responds(floating)) {
+            return Optional.empty();
+        }
+        plan.hosts().stream()
+                .filter(host -> host.host().isManager())
+                .findFirst()
+                .ifPresent(manager -> contexts.put(cluster, tlsEndpoint(manager)));
+        return Optional.of("the docker context " + cluster
+                + " uses the floating address only once this computer reaches the API at " + floating);
+    }
+
+    /** Returns the endpoint of the cluster's context if it is not a host's, and otherwise an empty string. */
+    private String floatingEndpoint(ClusterPlan plan) {
+        String endpoint = plan.contexts().getOrDefault(cluster, "");
+        return plan.hosts().stream()
+                        .anyMatch(host -> endpoint.equals(tlsEndpoint(host)) || endpoint.equals(plannedEndpoint(host)))
+                ? ""
+                : endpoint;
+    }
+
+    private boolean responds(String endpoint) {
+        try {
+            return ContextProbe.info(endpoint, certificates).has("Swarm");
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     private boolean needsSsh(HostPlan host) throws IOException {
@@ -128,6 +163,14 @@ final class ClusterContexts {
         });
         failures.forEach((host, reason) ->
                 progress.note("warning: the docker context of " + host.host().name() + " does not work: " + reason));
+        String floating = floatingEndpoint(plan);
+        if (!floating.isEmpty()) {
+            if (responds(floating)) {
+                return Optional.of(cluster);
+            }
+            progress.note("warning: the docker context " + cluster + " does not work: no manager responds at "
+                    + floating + "; see skep address status");
+        }
         return running.stream()
                 .filter(host -> host.host().isManager() && !failures.containsKey(host))
                 .flatMap(host -> namesOf(plan, plannedEndpoint(host)).stream())

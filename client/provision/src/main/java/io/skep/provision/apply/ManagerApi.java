@@ -42,6 +42,7 @@ public record ManagerApi(ApiClient api) {
                 swarm.text("TLSInfo", "TrustRoot"),
                 nodes,
                 networks,
+                api.find(FloatingAddressSetup.PATH).text("Address"),
                 api.find("/skep/volume-policy").text("Policy"),
                 pinnedVolumes(),
                 api.find("/skep/backup"),

@@ -141,6 +141,16 @@ public final class Provisioner {
         }
         Optional<String> context = contexts.apply(plan, plan.hosts());
         applySettings(plan);
+        if (plan.steps().containsKey(ClusterStep.FLOATING_ADDRESS)) {
+            new FloatingAddressSetup(hosts.manager().api(), progress, local.timeout())
+                    .apply(inventory.floatingAddress());
+            List<String> shown = plan.warnings();
+            plan = replan(notice);
+            plan.warnings().stream()
+                    .filter(warning -> !shown.contains(warning))
+                    .forEach(warning -> progress.note("warning: " + warning));
+            context = contexts.apply(plan, plan.hosts());
+        }
         new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
         return context;
     }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The observed state of a cluster that has a leader.
  *
  * @param networks the subnets of the overlay networks, and the name of the network of each
+ * @param floatingAddress empty if none is set
  * @param volumePolicy empty if the managers are too old to have one
  * @param pinnedVolumes their names, by the ID of the node that owns them
  * @param backup the response of {@code GET /skep/backup}
@@ -20,6 +21,7 @@ public record ClusterFacts(
         String rootCa,
         List<ClusterNode> nodes,
         Map<Subnet, String> networks,
+        String floatingAddress,
         String volumePolicy,
         Map<String, List<String>> pinnedVolumes,
         JsonView backup,

@@ -31,6 +31,7 @@ public record ClusterPlan(
         RESTORE_HEARTBEAT,
         VOLUME_POLICY,
         BACKUP_TARGET,
+        FLOATING_ADDRESS,
         SOCKET_ACCESS,
         CONTEXTS
     }

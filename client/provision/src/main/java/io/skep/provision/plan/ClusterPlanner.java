@@ -21,6 +21,7 @@ public final class ClusterPlanner {
     private final Observation observed;
     private final LocalState local;
     private final PlanOptions options;
+    private final FloatingAddressPlanner floatingAddress;
     private final List<HostPlan> hosts = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
@@ -31,6 +32,7 @@ public final class ClusterPlanner {
         this.observed = observed;
         this.local = local;
         this.options = options;
+        this.floatingAddress = new FloatingAddressPlanner(inventory, observed);
     }
 
     public static ClusterPlan plan(Inventory inventory, Observation observed, LocalState local, PlanOptions options) {
@@ -209,6 +211,8 @@ public final class ClusterPlanner {
         } else if (!policy.equals(inventory.volumePolicy())) {
             steps.put(ClusterStep.VOLUME_POLICY, "set the volume policy to " + inventory.volumePolicy());
         }
+        floatingAddress.step().ifPresent(step -> steps.put(ClusterStep.FLOATING_ADDRESS, step));
+        floatingAddress.problem().ifPresent(problems::add);
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null
                 && (cluster == null
@@ -259,6 +263,7 @@ public final class ClusterPlanner {
                 contexts.putIfAbsent(inventory.name(), endpoint);
             }
         }
+        floatingAddress.endpoint(local).ifPresent(endpoint -> contexts.put(inventory.name(), endpoint));
         for (String name : local.foreignContexts()) {
             if (contexts.remove(name) != null) {
                 warnings.add("the docker context " + name

@@ -87,6 +87,7 @@ final class HostPlanner {
                                 && !name.matches("\\d+"))
                 .distinct()
                 .toList();
+        names = new FloatingAddressPlanner(inventory, observed).certificateNames(host, names);
         planConfiguration(host, facts, settings, names, steps);
         planMembership(host, facts, address, founder, steps);
         List<ReplacedNode> replaced = ReplacedNode.find(facts, observed);

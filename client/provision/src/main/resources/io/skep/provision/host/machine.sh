@@ -18,7 +18,8 @@ echo "ssh $1"
 [ ! -d /run/systemd/system ] || echo "systemd yes"
 ! has apt-get || echo "apt yes"
 if has ip; then
-  ip -o address show scope global | while read -r _ link _ address _; do echo "address $link $address"; done
+  # The cluster's floating address is a deprecated /32, and not the host's own.
+  ip -o address show scope global | sed '/\/32 .* deprecated /d' | while read -r _ link _ address _; do echo "address $link $address"; done
   ip -o -4 route show | sed -n 's/^\([0-9.]*\/[0-9]*\) .*dev \([^ ]*\).*/route \2 \1/p'
 else
   for address in $(hostname -I 2>/dev/null); do echo "address unknown $address"; done

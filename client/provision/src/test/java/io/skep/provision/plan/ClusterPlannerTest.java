@@ -144,6 +144,7 @@ final class ClusterPlannerTest {
                                 id, id, "", id.equals("oak"), id.equals("oak"), true, false, true, true, "", Map.of()))
                         .toList(),
                 Map.of(Subnet.parse("10.0.0.0/24"), "ingress"),
+                "",
                 "pinned",
                 Map.of(),
                 JsonView.EMPTY,

@@ -118,6 +118,7 @@ public final class PlanScenario {
                         "root",
                         nodes(),
                         Map.of(Subnet.parse("10.0.0.0/24"), "ingress"),
+                        facts.getFirst().text("floatingAddress"),
                         "pinned",
                         unlisted.stream()
                                 .collect(

@@ -31,6 +31,13 @@ final class AddressApplyFaultsTest {
 
             String address = lab.net() + ".200";
             cluster.write("floating-address: " + address, entry);
+            host.shell("nft 'add table ip outside; add chain ip outside input { type filter hook input priority 0; };"
+                            + " add rule ip outside input ip daddr " + address + " reject'")
+                    .expect();
+            assertThat(cluster.apply(0, packages)).contains("uses the floating address only once");
+            assertThat(cluster.docker("context inspect home")).doesNotContain(address + ":");
+
+            host.shell("nft delete table ip outside").expect();
             cluster.apply(0, packages);
             assertThat(cluster.docker("context inspect home")).contains("tcp://" + address + ":2376");
             assertThat(cluster.nodes()).containsExactly(host.name() + " Ready manager");

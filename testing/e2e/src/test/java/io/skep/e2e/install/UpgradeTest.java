@@ -73,6 +73,8 @@ class UpgradeTest {
                     .allSatisfy(result -> assertThat(result.expectFailure()).contains("needs feature level 4"));
             assertThat(createJobWithLabel(first, "io.skep.network-mode=none").expectFailure())
                     .contains("the label io.skep.network-mode needs feature level 5");
+            assertThat(first.skep("address", "set", lab.net() + ".200").expectFailure())
+                    .contains("a floating address needs feature level 5");
             assertThat(deployProject(first).expectFailure()).contains("failed to ship ./conf", "feature level 5");
 
             upgrade(third);

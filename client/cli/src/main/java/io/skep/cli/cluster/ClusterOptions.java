@@ -2,6 +2,7 @@ package io.skep.cli.cluster;
 
 import io.skep.certs.CredentialException;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DockerConfigDirectory;
 import io.skep.provision.apply.ClusterDirectory;
 import io.skep.provision.apply.DockerContexts;
 import io.skep.provision.host.HostConnector;
@@ -67,9 +68,8 @@ final class ClusterOptions {
     }
 
     static DockerContexts contexts(CommandContext terminal, String cluster) {
-        String configured = terminal.environment().getOrDefault("DOCKER_CONFIG", "");
         return new DockerContexts(
-                configured.isEmpty() ? home(terminal).resolve(".docker") : Path.of(configured), cluster);
+                DockerConfigDirectory.of(terminal.environment()).path(), cluster);
     }
 
     private static Path home(CommandContext terminal) {

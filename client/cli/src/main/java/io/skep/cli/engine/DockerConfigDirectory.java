@@ -18,10 +18,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the contexts in the docker CLI's directory, usually {@code ~/.docker}. */
-record DockerConfigDirectory(Path path) {
+public record DockerConfigDirectory(Path path) {
     private static final String CLUSTER_DESCRIPTION = "Skep cluster ";
 
-    static DockerConfigDirectory of(Map<String, String> environment) {
+    public static DockerConfigDirectory of(Map<String, String> environment) {
         String configured = environment.getOrDefault("DOCKER_CONFIG", "");
         if (!configured.isEmpty()) {
             return new DockerConfigDirectory(Path.of(configured));

@@ -45,7 +45,7 @@ final class SecretMasker {
                             value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n"));
                 })
                 .distinct()
-                .sorted(Comparator.comparing(String::length).reversed())
+                .sorted(Comparator.comparingInt(String::length).reversed())
                 .toList();
     }
 

@@ -4,8 +4,10 @@ import com.google.protobuf.Message;
 import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Config;
+import io.skep.wire.DashboardLogin;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
+import io.skep.wire.ProxyCertificate;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
@@ -39,6 +41,8 @@ public final class ClusterState {
             ObjectTable.empty(Kind.CONFIG),
             ObjectTable.empty(Kind.REGISTRY_IMAGE),
             ObjectTable.empty(Kind.VOLUME),
+            ObjectTable.empty(Kind.PROXY_CERTIFICATE),
+            ObjectTable.empty(Kind.DASHBOARD_LOGIN),
             HashTrie.empty(),
             HashTrie.empty(),
             HashTrie.empty(),
@@ -55,6 +59,8 @@ public final class ClusterState {
     private final ObjectTable<Config> configs;
     private final ObjectTable<RegistryImage> registryImages;
     private final ObjectTable<VolumeRecord> volumes;
+    private final ObjectTable<ProxyCertificate> proxyCertificates;
+    private final ObjectTable<DashboardLogin> dashboardLogins;
     /** The task IDs of each service. It holds IDs because a task changes more often than its service or node. */
     private final HashTrie<HashTrie<String>> tasksByService;
 
@@ -76,6 +82,8 @@ public final class ClusterState {
             ObjectTable<Config> configs,
             ObjectTable<RegistryImage> registryImages,
             ObjectTable<VolumeRecord> volumes,
+            ObjectTable<ProxyCertificate> proxyCertificates,
+            ObjectTable<DashboardLogin> dashboardLogins,
             HashTrie<HashTrie<String>> tasksByService,
             HashTrie<HashTrie<String>> tasksByNode,
             HashTrie<HashTrie<String>> tasksByVolume,
@@ -91,6 +99,8 @@ public final class ClusterState {
         this.configs = configs;
         this.registryImages = registryImages;
         this.volumes = volumes;
+        this.proxyCertificates = proxyCertificates;
+        this.dashboardLogins = dashboardLogins;
         this.tasksByService = tasksByService;
         this.tasksByNode = tasksByNode;
         this.tasksByVolume = tasksByVolume;
@@ -144,6 +154,14 @@ public final class ClusterState {
     /** Returns the records of pinned and shared volumes, by volume name. */
     public ObjectTable<VolumeRecord> volumes() {
         return volumes;
+    }
+
+    public ObjectTable<ProxyCertificate> proxyCertificates() {
+        return proxyCertificates;
+    }
+
+    public ObjectTable<DashboardLogin> dashboardLogins() {
+        return dashboardLogins;
     }
 
     /** Returns the tasks that have a claim on a volume, including terminated ones, in no particular order. */
@@ -242,6 +260,8 @@ public final class ClusterState {
                     case OBJECT_KIND_CONFIG -> configs;
                     case OBJECT_KIND_REGISTRY_IMAGE -> registryImages;
                     case OBJECT_KIND_VOLUME -> volumes;
+                    case OBJECT_KIND_PROXY_CERTIFICATE -> proxyCertificates;
+                    case OBJECT_KIND_DASHBOARD_LOGIN -> dashboardLogins;
                     case OBJECT_KIND_UNKNOWN, UNRECOGNIZED ->
                         throw new IllegalArgumentException("no table for kind " + kind);
                 };
@@ -265,6 +285,8 @@ public final class ClusterState {
                 configs.filteredBy(view),
                 registryImages.filteredBy(view),
                 volumes.filteredBy(view),
+                proxyCertificates.filteredBy(view),
+                dashboardLogins.filteredBy(view),
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
@@ -302,6 +324,8 @@ public final class ClusterState {
                 replaced(configs, Kind.CONFIG, kind, table),
                 replaced(registryImages, Kind.REGISTRY_IMAGE, kind, table),
                 replaced(volumes, Kind.VOLUME, kind, table),
+                replaced(proxyCertificates, Kind.PROXY_CERTIFICATE, kind, table),
+                replaced(dashboardLogins, Kind.DASHBOARD_LOGIN, kind, table),
                 byService,
                 byNode,
                 byVolume,
@@ -324,6 +348,8 @@ public final class ClusterState {
                 configs,
                 registryImages,
                 volumes,
+                proxyCertificates,
+                dashboardLogins,
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
@@ -343,6 +369,8 @@ public final class ClusterState {
                 configs,
                 registryImages,
                 volumes,
+                proxyCertificates,
+                dashboardLogins,
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,

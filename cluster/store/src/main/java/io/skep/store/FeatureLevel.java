@@ -23,7 +23,7 @@ public final class FeatureLevel {
     /** Pinned and shared volumes, their moves, and backups. */
     public static final int VOLUMES = 4;
 
-    /** Shipped files, bound ports, shared network namespaces, fixed addresses, aliases and the floating address. */
+    /** Shipped files, bound ports, shared network namespaces, fixed addresses, aliases, floating address and proxy. */
     public static final int APPLICATIONS = 5;
 
     /** The level of this release. */

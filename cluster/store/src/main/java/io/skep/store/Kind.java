@@ -4,11 +4,13 @@ import com.google.protobuf.Message;
 import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;
 import io.skep.wire.Config;
+import io.skep.wire.DashboardLogin;
 import io.skep.wire.LogChange;
 import io.skep.wire.Meta;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
 import io.skep.wire.ObjectKind;
+import io.skep.wire.ProxyCertificate;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
@@ -103,9 +105,38 @@ public final class Kind<T extends Message> {
             (volume, meta) -> volume.toBuilder().setMeta(meta).build(),
             volume -> LogChange.newBuilder().setVolume(volume.toBuilder().clearMeta()));
 
+    public static final Kind<ProxyCertificate> PROXY_CERTIFICATE = new Kind<>(
+            ObjectKind.OBJECT_KIND_PROXY_CERTIFICATE,
+            "proxy certificate",
+            ProxyCertificate::getId,
+            certificate -> "",
+            ProxyCertificate::getMeta,
+            (certificate, meta) -> certificate.toBuilder().setMeta(meta).build(),
+            certificate -> LogChange.newBuilder()
+                    .setProxyCertificate(certificate.toBuilder().clearMeta()));
+
+    public static final Kind<DashboardLogin> DASHBOARD_LOGIN = new Kind<>(
+            ObjectKind.OBJECT_KIND_DASHBOARD_LOGIN,
+            "dashboard login",
+            DashboardLogin::getId,
+            login -> "",
+            DashboardLogin::getMeta,
+            (login, meta) -> login.toBuilder().setMeta(meta).build(),
+            login -> LogChange.newBuilder().setDashboardLogin(login.toBuilder().clearMeta()));
+
     /** All kinds, in snapshot order: a referenced kind precedes the kinds that refer to it. */
-    public static final List<Kind<?>> ALL =
-            List.of(CLUSTER, NODE, NETWORK, SECRET, CONFIG, SERVICE, TASK, REGISTRY_IMAGE, VOLUME);
+    public static final List<Kind<?>> ALL = List.of(
+            CLUSTER,
+            NODE,
+            NETWORK,
+            SECRET,
+            CONFIG,
+            SERVICE,
+            TASK,
+            REGISTRY_IMAGE,
+            VOLUME,
+            PROXY_CERTIFICATE,
+            DASHBOARD_LOGIN);
 
     private final ObjectKind wire;
     private final String label;

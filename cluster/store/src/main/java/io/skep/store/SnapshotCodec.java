@@ -112,6 +112,8 @@ final class SnapshotCodec {
             case CONFIG -> with(state, Kind.CONFIG, change.getConfig(), object);
             case REGISTRY_IMAGE -> with(state, Kind.REGISTRY_IMAGE, change.getRegistryImage(), object);
             case VOLUME -> with(state, Kind.VOLUME, change.getVolume(), object);
+            case PROXY_CERTIFICATE -> with(state, Kind.PROXY_CERTIFICATE, change.getProxyCertificate(), object);
+            case DASHBOARD_LOGIN -> with(state, Kind.DASHBOARD_LOGIN, change.getDashboardLogin(), object);
             case REMOVAL, FEATURE_LEVEL ->
                 throw new IOException("the snapshot contains a log change instead of an object");
             case KIND_NOT_SET -> {

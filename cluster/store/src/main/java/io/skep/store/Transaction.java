@@ -254,6 +254,8 @@ public final class Transaction {
                 case CONFIG -> put(Kind.CONFIG, change.getConfig());
                 case REGISTRY_IMAGE -> put(Kind.REGISTRY_IMAGE, change.getRegistryImage());
                 case VOLUME -> put(Kind.VOLUME, change.getVolume());
+                case PROXY_CERTIFICATE -> put(Kind.PROXY_CERTIFICATE, change.getProxyCertificate());
+                case DASHBOARD_LOGIN -> put(Kind.DASHBOARD_LOGIN, change.getDashboardLogin());
                 case REMOVAL ->
                     remove(
                             Kind.of(change.getRemoval().getKind()),

@@ -4,6 +4,7 @@ import io.skep.api.auth.AccessEndpoints;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.auth.AuthorizationFilter;
 import io.skep.api.auth.AuthorizedNode;
+import io.skep.api.auth.DashboardLoginEndpoints;
 import io.skep.api.auth.EventVisibility;
 import io.skep.api.auth.OwnAccessEndpoints;
 import io.skep.api.backend.ClusterProvider;
@@ -25,6 +26,8 @@ import io.skep.api.files.FileTreeEndpoints;
 import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.proxy.ProxyCertificateEndpoints;
+import io.skep.api.proxy.ProxyEndpoints;
 import io.skep.api.remote.ClusterBuildNodes;
 import io.skep.api.remote.RemoteContainers;
 import io.skep.api.remote.SwarmContainerList;
@@ -90,6 +93,13 @@ public final class Routes {
         new FileTreeEndpoints(node, _ -> true).addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
+        new ProxyEndpoints(
+                        new ClusterProvider(node),
+                        new ClusterProvider(node),
+                        UnaryOperator.identity(),
+                        (_, hint) -> hint)
+                .addTo(router);
+        new ProxyCertificateEndpoints(new ClusterProvider(node), node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
@@ -140,6 +150,13 @@ public final class Routes {
                 .addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
+        new ProxyEndpoints(
+                        new ClusterProvider(seen),
+                        new ClusterProvider(node),
+                        state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
+                        hints)
+                .addTo(router);
+        new ProxyCertificateEndpoints(new ClusterProvider(seen), node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;
@@ -202,6 +219,7 @@ public final class Routes {
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);
+        new DashboardLoginEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);
         new SecretEndpoints(clusterProvider).addTo(router);
         new RotationEndpoints(clusterProvider).addTo(router);
         new BalanceEndpoints(clusterProvider).addTo(router);

@@ -17,6 +17,7 @@ import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Node;
+import io.skep.wire.ProxySettings;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
@@ -131,6 +132,8 @@ public final class AuthorizedView implements ClusterState.View {
                 .setId(cluster.getId())
                 .setMeta(cluster.getMeta())
                 .setRegistry(cluster.getRegistry())
+                .setProxy(
+                        ProxySettings.newBuilder().setEnabled(cluster.getProxy().getEnabled()))
                 .setVolumes(VolumeSettings.newBuilder()
                         .setPolicy(cluster.getVolumes().getPolicy()))
                 .setSpec(ClusterSpec.newBuilder()

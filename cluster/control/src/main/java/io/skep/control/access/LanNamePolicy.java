@@ -100,6 +100,12 @@ final class LanNamePolicy {
         return false;
     }
 
+    /** Returns whether a service has a name by its label or automatically. */
+    static boolean hasName(ServiceSpec spec, String name) {
+        return labelled(spec).stream().anyMatch(name::equalsIgnoreCase)
+                || derived(spec).contains(name);
+    }
+
     private boolean hasNameServer() {
         return state.nodes().values().stream()
                 .anyMatch(node -> node.getDescription().getAnswersNames());

@@ -50,9 +50,18 @@ final class ServicePolicy {
             "update",
             "networks",
             "endpoint",
-            "rollback");
-    private static final Set<String> TASK_FIELDS =
-            Set.of("container", "resources", "restart", "placement", "log_driver", "networks", "force_update");
+            "rollback",
+            "proxy");
+    private static final Set<String> TASK_FIELDS = Set.of(
+            "container",
+            "resources",
+            "restart",
+            "placement",
+            "log_driver",
+            "networks",
+            "force_update",
+            "proxy_port",
+            "proxy_needs_skep");
     private static final Set<String> CONTAINER_FIELDS = Set.of(
             "image",
             "labels",
@@ -161,7 +170,8 @@ final class ServicePolicy {
                         port -> hadBound.contains(port) ? null : port(BoundPorts.portConfig(port))),
                 DependencyPolicy.denial(state, rights, spec, current),
                 networkModes.denial(spec, current),
-                names.takeoverDenial(spec, before));
+                names.takeoverDenial(spec, before),
+                new ProxyNamePolicy(state, rights).denial(spec, current));
     }
 
     /** Returns the denial for a setting with which an exec process could escape the task's container, or null. */

@@ -3,7 +3,6 @@ package io.skep.control.allocator;
 import com.google.protobuf.Message;
 import io.skep.common.Subnet;
 import io.skep.control.alias.ServiceAliases;
-import io.skep.control.model.BoundPorts;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;
@@ -545,7 +544,7 @@ public final class Allocator implements Loop {
         List<NetworkAttachment> attachments = new ArrayList<>();
         try {
             if ((service != null && Lookups.hasIngressPorts(service.getSpec().getEndpoint()))
-                    || !BoundPorts.of(task.getSpec()).isEmpty()) {
+                    || Lookups.hasUnlistedPorts(task.getSpec())) {
                 Network ingress = Lookups.ingress(state);
                 if (ingress == null) {
                     throw new AllocationException("network ingress does not exist");

@@ -1,10 +1,13 @@
 package io.skep.control.command;
 
 import io.skep.control.balance.BalanceCommands;
+import io.skep.control.certificate.ProxyCertificateCommands;
 import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.login.DashboardLoginCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
+import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.MoveCommands;
@@ -101,6 +104,11 @@ public final class CommandHandler {
             case ROTATE_DATA -> rotations.rotate(transaction, now, command.getRotateData());
             case UPDATE_BALANCE -> BalanceCommands.update(transaction, now, command.getUpdateBalance());
             case SET_FLOATING_ADDRESS -> FloatingAddressCommands.set(transaction, command.getSetFloatingAddress());
+            case UPDATE_PROXY -> ProxyCommands.update(transaction, command.getUpdateProxy());
+            case UPDATE_PROXY_CERTIFICATES ->
+                ProxyCertificateCommands.update(transaction, now, command.getUpdateProxyCertificates());
+            case UPDATE_DASHBOARD_LOGINS ->
+                DashboardLoginCommands.update(transaction, now, command.getUpdateDashboardLogins());
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,

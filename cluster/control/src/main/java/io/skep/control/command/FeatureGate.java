@@ -71,6 +71,8 @@ public final class FeatureGate {
     private static final Feature EXTENDED_SCHEDULE =
             new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS);
 
+    private static final Feature PROXY = new Feature("the HTTPS proxy", FeatureLevel.APPLICATIONS);
+
     private FeatureGate() {}
 
     /**
@@ -154,6 +156,8 @@ public final class FeatureGate {
                 command.getSetFloatingAddress().getAddress().isEmpty()
                         ? null
                         : new Feature("a floating address", FeatureLevel.APPLICATIONS);
+            case UPDATE_PROXY -> command.getUpdateProxy().getEnabled() ? PROXY : null;
+            case UPDATE_PROXY_CERTIFICATES, UPDATE_DASHBOARD_LOGINS -> PROXY;
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
             case UPDATE_SERVICE ->

@@ -8,6 +8,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
+import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.volume.NewerCopies;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -62,6 +63,7 @@ final class NodeCommands {
         Node after = registered.build();
         liveness.registered(after, command.getManagerId(), now);
         NewerCopies.report(transaction, now, after, command.getVolumeMarksList());
+        ProxyCommands.followLanDomain(transaction, after);
         return CommandResults.of(after.equals(node) ? node : transaction.put(Kind.NODE, after));
     }
 

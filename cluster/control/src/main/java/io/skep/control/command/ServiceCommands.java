@@ -13,6 +13,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
+import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.rotation.VersionRules;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeLabels;
@@ -130,6 +131,7 @@ final class ServiceCommands {
     }
 
     private static Service withLabelsApplied(ClusterState state, @Nullable Service before, Service after) {
+        ProxyResolver.checkConflicts(state, after);
         return JobRuns.withSchedule(before, DependencyGraph.withDependencies(state, before, after));
     }
 
@@ -192,7 +194,7 @@ final class ServiceCommands {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "service needs ingress network, but no ingress network is present");
         }
-        return resolved;
+        return ProxyResolver.resolved(state, resolved, current);
     }
 
     private static boolean isJob(ServiceSpec spec) {

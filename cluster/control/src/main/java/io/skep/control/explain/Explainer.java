@@ -10,6 +10,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.control.orchestrator.Slots;
+import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -114,6 +115,9 @@ public final class Explainer {
         volumeExplainer.addAmbiguous(service, findings);
         new MoveExplainer(visible).add(service, findings);
         HandoverExplainer.add(visible, visible.tasksOfService(service.getId()), now, findings);
+        if (service.getSpec().getAnnotations().containsLabels(ProxyLabels.HOST)) {
+            new ProxyStatus(state, visible, now).explain(service, findings);
+        }
         int conditions = addConditions(service, newest, findings);
         return new Explanation(
                 "service",

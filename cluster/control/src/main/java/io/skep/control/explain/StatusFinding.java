@@ -58,6 +58,7 @@ public record StatusFinding(
         ADDRESS,
         SERVICE,
         UPDATE,
+        PROXY,
         CERTIFICATE,
         BACKUP
     }

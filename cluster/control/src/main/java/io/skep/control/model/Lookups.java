@@ -14,6 +14,7 @@ import io.skep.wire.SecretReference;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
 import io.skep.wire.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -113,10 +114,14 @@ public final class Lookups {
         return needsIngress(spec) && ingress(state) == null ? "network ingress" : null;
     }
 
-    /** Returns whether a service has ingress ports or {@link BoundPorts}. */
+    /** Returns whether a service uses the routing mesh. */
     public static boolean needsIngress(ServiceSpec spec) {
-        return hasIngressPorts(spec.getEndpoint())
-                || !BoundPorts.of(spec.getTask()).isEmpty();
+        return hasIngressPorts(spec.getEndpoint()) || hasUnlistedPorts(spec.getTask());
+    }
+
+    /** Returns whether the routing mesh carries ports that are in no endpoint: {@link BoundPorts}, or the proxy's. */
+    public static boolean hasUnlistedPorts(TaskSpec spec) {
+        return spec.getProxyPort() != 0 || !BoundPorts.of(spec).isEmpty();
     }
 
     /** Returns whether ports are published through the routing mesh. */

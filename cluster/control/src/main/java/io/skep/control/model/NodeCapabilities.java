@@ -27,6 +27,13 @@ public final class NodeCapabilities {
                         .allMatch(node -> node.getRole() != NodeRole.MANAGER || featureLevel(node) >= level);
     }
 
+    /** Returns whether a node runs the HTTPS proxy while that is on. */
+    public static boolean runsProxy(Node node) {
+        return isSkep(node)
+                && featureLevel(node) >= FeatureLevel.APPLICATIONS
+                && Nodes.withoutExecutor(node).isEmpty();
+    }
+
     /** Returns the feature level of a Skep node. One that reports none has that of its release. */
     public static int featureLevel(Node node) {
         NodeDescription description = node.getDescription();

@@ -12,7 +12,9 @@ import java.util.List;
 /** A part of a task spec that older nodes would ignore. Tasks that use it are placed only on nodes that support it. */
 public enum TaskFeature {
     SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
-    SHIPPED_FILES("files from the project directory", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER);
+    SHIPPED_FILES("files from the project directory", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
+    PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
+    PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER);
 
     private static final int NO_DOCKER = 0;
 
@@ -33,6 +35,9 @@ public enum TaskFeature {
         }
         if (HostOptionSupport.shipsFiles(spec)) {
             features.add(SHIPPED_FILES);
+        }
+        if (spec.getProxyPort() != 0) {
+            features.add(spec.getProxyNeedsSkep() ? PROXY_BESIDE_PORTS : PROXY);
         }
         return List.copyOf(features);
     }

@@ -115,6 +115,7 @@ public final class Dispatcher implements AutoCloseable {
     private final Deadline.Ticker ticker;
     private final LossListener lost;
     private final ConcurrentHashMap<String, Entry> byNode = new ConcurrentHashMap<>();
+    private final ProxyConfigs proxyConfigs = new ProxyConfigs();
     private volatile boolean closed;
 
     // Guarded by this: the timer of the next check for expired sessions.
@@ -178,7 +179,7 @@ public final class Dispatcher implements AutoCloseable {
             if (known != null && known.session.id().equals(sessionId)) {
                 return known;
             }
-            NodeSession made = new NodeSession(nodeId, ids.nextId(), managers, ports);
+            NodeSession made = new NodeSession(nodeId, ids.nextId(), managers, proxyConfigs, ports);
             made.setDeadline(deadline(made, period(made)));
             if (known != null) {
                 ended[0] = known.session;
@@ -444,7 +445,9 @@ public final class Dispatcher implements AutoCloseable {
             }
         }
         touched.forEach(NodeSession::markTasksChanged);
-        if (names) {
+        if (ProxyConfigs.isAffectedBy(commit)) {
+            byNode.values().forEach(entry -> entry.session.markChanged());
+        } else if (names) {
             byNode.values().forEach(entry -> entry.session.markNamesChanged());
         }
     }

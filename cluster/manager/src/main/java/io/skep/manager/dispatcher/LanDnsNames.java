@@ -1,5 +1,8 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -17,12 +20,13 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the data for nodes that run the LAN DNS server: node addresses, and the names of services that have published
- * ports or a name label. No other service data leaves the managers.
+ * ports, a name label or a proxy route. No other service data leaves the managers.
  */
 final class LanDnsNames {
     /** The service or container label that lists additional DNS names. */
@@ -65,6 +69,7 @@ final class LanDnsNames {
             places.put(node.getId(), names.getNodesCount());
             names.addNodes(node(node));
         }
+        addProxyNames(state, places, names);
         for (Service service : state.services().values()) {
             ServiceSpec spec = service.getSpec();
             List<String> own = labelNames(spec);
@@ -88,6 +93,37 @@ final class LanDnsNames {
             }
         }
         return names.build();
+    }
+
+    /**
+     * Adds the proxy's names under the LAN domain, which resolve to the floating address, or else to the nodes that run
+     * the proxy. They precede the services, because the first alias wins.
+     */
+    private static void addProxyNames(ClusterState state, Map<String, Integer> places, ClusterNames.Builder names) {
+        List<String> lanNames = RouteTable.of(state).hosts().stream()
+                .map(host -> RouteTable.withoutLanDomain(state, host))
+                .filter(name -> !name.isEmpty())
+                .toList();
+        if (lanNames.isEmpty()) {
+            return;
+        }
+        ClusterNames.Service.Builder proxy = names.addServicesBuilder()
+                .setName(lanNames.getFirst())
+                .addAllOwnNames(lanNames)
+                .setOnlyThere(true);
+        String floating = Lookups.requireCluster(state).getFloatingAddress();
+        if (floating.isEmpty()) {
+            state.nodes().values().stream()
+                    .filter(NodeCapabilities::runsProxy)
+                    .forEach(node -> proxy.addNodes(Objects.requireNonNull(places.get(node.getId()))));
+        } else {
+            // Listed as a node, which earlier releases understand too.
+            proxy.addNodes(names.getNodesCount());
+            names.addNodesBuilder()
+                    .setName(lanNames.getFirst())
+                    .addAddresses(floating)
+                    .setReady(true);
+        }
     }
 
     private static ClusterNames.Node node(Node node) {

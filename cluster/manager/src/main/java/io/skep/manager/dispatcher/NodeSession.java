@@ -11,11 +11,13 @@ import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
+import io.skep.wire.ProxyConfig;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.WeightedPeer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ public final class NodeSession {
     private final String nodeId;
     private final String id;
     private final Supplier<List<WeightedPeer>> managers;
+    private final ProxyConfigs proxyConfigs;
     private final ManagerEnvironment ports;
     private final CoalescingTask messages;
 
@@ -44,10 +47,16 @@ public final class NodeSession {
     private volatile @Nullable AssignmentStream assignments;
     private volatile boolean answersNames;
 
-    NodeSession(String nodeId, String id, Supplier<List<WeightedPeer>> managers, ManagerEnvironment ports) {
+    NodeSession(
+            String nodeId,
+            String id,
+            Supplier<List<WeightedPeer>> managers,
+            ProxyConfigs proxyConfigs,
+            ManagerEnvironment ports) {
         this.nodeId = nodeId;
         this.id = id;
         this.managers = managers;
+        this.proxyConfigs = proxyConfigs;
         this.ports = ports;
         this.messages = new CoalescingTask(ports, Duration.ZERO, this::sendMessage);
     }
@@ -134,7 +143,7 @@ public final class NodeSession {
         next.pump.wake();
     }
 
-    /** The node, the managers, the keys, the root or the volume operations may have changed. */
+    /** The node, the managers, the keys, the root, the proxy or the volume operations may have changed. */
     void markChanged() {
         messages.wake();
     }
@@ -210,10 +219,15 @@ public final class NodeSession {
             told.setNames(LanDnsNames.of(state));
         }
         SessionMessage message = told.build();
+        ProxyConfig proxy = proxyConfigs.of(state, node);
         synchronized (current.observer) {
-            if (stream == current && !message.equals(current.last)) {
+            if (stream == current && !(message.equals(current.last) && Objects.equals(proxy, current.lastProxy))) {
+                if (proxy != null) {
+                    told.setProxy(ProxyConfigs.update(current.lastProxy, proxy));
+                }
                 current.last = message;
-                current.observer.onNext(message);
+                current.lastProxy = proxy;
+                current.observer.onNext(told.build());
             }
         }
     }
@@ -231,6 +245,7 @@ public final class NodeSession {
         private final ServerCallStreamObserver<SessionMessage> observer;
         private volatile Runnable whenReady = () -> {};
         private @Nullable SessionMessage last;
+        private @Nullable ProxyConfig lastProxy;
 
         /** Must be called before the gRPC service method returns. */
         MessageStream(ServerCallStreamObserver<SessionMessage> observer) {

@@ -12,6 +12,7 @@ import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
+import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
@@ -142,6 +143,7 @@ public final class StatusEndpoints {
                 findings.addAll(conditions(Subject.of(other), ClusterConditions.of(visible, other).stream()));
             }
         }
+        findings.addAll(new ProxyStatus(state, visible, now).findings());
         findings.addAll(backups(state, visible, administrator, now));
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
 
@@ -246,7 +248,7 @@ public final class StatusEndpoints {
         }));
     }
 
-    private static void write(JsonOut out, StatusFinding finding) {
+    public static void write(JsonOut out, StatusFinding finding) {
         out.text("Severity", finding.severity().name().toLowerCase(Locale.ROOT));
         out.text("Kind", finding.category().name().toLowerCase(Locale.ROOT));
         out.text("ObjectType", finding.subject().type());

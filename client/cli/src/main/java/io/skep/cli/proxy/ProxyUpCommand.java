@@ -1,0 +1,99 @@
+package io.skep.cli.proxy;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep proxy up}: starts the proxy, or changes its settings. */
+@Command(
+        name = "up",
+        description = "Start the proxy on all Skep nodes, or change its settings. Omitted options keep their values.",
+        footer = "skep proxy up --dashboard skep.home",
+        mixinStandardHelpOptions = true)
+final class ProxyUpCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Option(names = "--http-port", paramLabel = "PORT", description = "Port for HTTP (default: 80)")
+    private @Nullable Integer httpPort;
+
+    @Option(names = "--https-port", paramLabel = "PORT", description = "Port for HTTPS (default: 443)")
+    private @Nullable Integer httpsPort;
+
+    @Option(
+            names = "--lan-domain",
+            paramLabel = "DOMAIN",
+            description = "Domain of the names for LAN clients only (default: the nodes' lan-domain)")
+    private @Nullable String lanDomain;
+
+    @Option(
+            names = "--lan-subnet",
+            paramLabel = "CIDR",
+            description = "Further subnet of LAN clients, such as a VPN; repeatable, or \"\" for none")
+    private List<String> lanSubnets = new ArrayList<>();
+
+    @Option(
+            names = "--dashboard",
+            paramLabel = "NAME",
+            description = "Serve the dashboard at this name; \"\" stops that")
+    private @Nullable String dashboard;
+
+    @Option(
+            names = "--dashboard-access",
+            paramLabel = "lan|public",
+            description = "Clients that may open the dashboard (default: lan)")
+    private @Nullable String dashboardAccess;
+
+    @Option(
+            names = "--accept",
+            paramLabel = "SERVICE",
+            description = "Accept the names that a service requested while the proxy was off; repeatable")
+    private List<String> accept = new ArrayList<>();
+
+    ProxyUpCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Map<String, @Nullable Object> request = request();
+
+        ProxyStatusCommand.print(terminal.out(), daemon.api().post(ProxyCommand.PATH, request));
+        return CommandLine.ExitCode.OK;
+    }
+
+    private Map<String, @Nullable Object> request() throws IOException {
+        Map<String, @Nullable Object> request = new LinkedHashMap<>();
+        request.put("HTTPPort", httpPort);
+        request.put("HTTPSPort", httpsPort);
+        request.put("LANDomain", lanDomain);
+        request.put("Dashboard", dashboard);
+        request.put("Accept", accept);
+        request.values().removeIf(Objects::isNull);
+        if (!lanSubnets.isEmpty()) {
+            request.put(
+                    "LANSubnets",
+                    lanSubnets.stream().filter(subnet -> !subnet.isEmpty()).toList());
+        }
+        if (dashboardAccess != null) {
+            if (!List.of("lan", "public").contains(dashboardAccess)) {
+                throw new IOException("invalid --dashboard-access \"" + dashboardAccess + "\": expected lan or public");
+            }
+            request.put("DashboardPublic", dashboardAccess.equals("public"));
+        }
+        return request;
+    }
+}

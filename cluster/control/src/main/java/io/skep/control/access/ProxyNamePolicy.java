@@ -1,0 +1,78 @@
+package io.skep.control.access;
+
+import io.skep.control.proxy.ProxyLabels;
+import io.skep.control.proxy.ProxyResolver;
+import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule;
+import io.skep.wire.ProxySpec;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateStatus;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restricts the HTTPS names of an operator's service. Each needs a grant, and must not belong to another owner, not
+ * even with another path: all paths of a name share their cookies.
+ */
+final class ProxyNamePolicy {
+    private final ClusterState state;
+    private final CallerPermissions rights;
+
+    ProxyNamePolicy(ClusterState state, CallerPermissions rights) {
+        this.state = state;
+        this.rights = rights;
+    }
+
+    /**
+     * Returns why a name is denied, or null.
+     *
+     * @param current the service before the update, which may keep a route on a name that an administrator shared
+     */
+    @Nullable
+    String denial(ServiceSpec spec, @Nullable Service current) {
+        ProxySpec wanted = ProxyResolver.requested(state, spec, current);
+        ProxySpec had = current == null
+                ? ProxySpec.getDefaultInstance()
+                : current.getSpec().getProxy();
+        for (String host : wanted.getHostsList()) {
+            String lanName = RouteTable.withoutLanDomain(state, host);
+            if (!isGranted(host) && (lanName.isEmpty() || !(isGranted(lanName) || rights.allows("name", "*")))) {
+                return "it requests the name " + host + " with the label " + ProxyLabels.HOST
+                        + Grants.hint("name", host);
+            }
+            boolean kept = had.getHostsList().contains(host) && had.getPath().equals(wanted.getPath());
+            if (!kept && hasOtherOwner(host, lanName)) {
+                return "the name " + host + " belongs to a service outside your operator scope; choose another name";
+            }
+        }
+        return null;
+    }
+
+    private boolean isGranted(String name) {
+        return rights.allows("name", name)
+                || rights.granted("name")
+                        .anyMatch(grant -> grant.startsWith("*.")
+                                && name.endsWith(grant.substring(1).toLowerCase(Locale.ROOT)));
+    }
+
+    /** A name stays reserved while an update that drops it may still be rolled back automatically. */
+    private boolean hasOtherOwner(String host, String lanName) {
+        for (Service service : state.services().values()) {
+            ServiceSpec other = service.getSpec();
+            boolean updating = service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
+            boolean uses = other.getProxy().getHostsList().contains(host)
+                    || (updating
+                            && service.getPreviousSpec()
+                                    .getProxy()
+                                    .getHostsList()
+                                    .contains(host))
+                    || (!lanName.isEmpty() && LanNamePolicy.hasName(other, lanName));
+            if (uses && rights.roleFor(other.getAnnotations()).getNumber() < AccessRule.Role.OPERATOR_VALUE) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

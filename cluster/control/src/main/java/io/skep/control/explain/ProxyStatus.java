@@ -1,0 +1,184 @@
+package io.skep.control.explain;
+
+import io.skep.common.ShellWords;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.TaskStates;
+import io.skep.control.proxy.ProxyCommands;
+import io.skep.control.proxy.ProxyLabels;
+import io.skep.control.proxy.ProxyResolver;
+import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.Service;
+import io.skep.wire.TaskState;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The proxy's routes and problems, as far as a caller may see them. Nodes report their own problems as conditions. */
+public final class ProxyStatus {
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final ProxySettings settings;
+    private final RouteTable table;
+    private final CertificateFindings certificates;
+
+    /**
+     * Creates the status of one snapshot of the state.
+     *
+     * @param visible the caller's view; only its objects are named
+     */
+    public ProxyStatus(ClusterState state, ClusterState visible, Instant now) {
+        this.state = state;
+        this.visible = visible;
+        this.settings = RouteTable.settings(state);
+        this.table = RouteTable.of(state);
+        this.certificates = new CertificateFindings(state, now);
+    }
+
+    public List<ProxyRoute> routes() {
+        return table.routes().stream().filter(this::isVisible).toList();
+    }
+
+    private boolean isVisible(ProxyRoute route) {
+        return route.getDashboard() || visible.services().get(route.getServiceId()) != null;
+    }
+
+    public String url(ProxyRoute route) {
+        return table.url(route);
+    }
+
+    public CertificateFindings.Report certificate(ProxyRoute route) {
+        return certificates.of(route.getHost());
+    }
+
+    /** Counts the running tasks that the proxy can reach. */
+    public long runningTasks(ProxyRoute route) {
+        return state.tasksOfService(route.getServiceId()).stream()
+                .filter(task -> task.getStatus().getState() == TaskState.RUNNING
+                        && TaskStates.isDesired(task)
+                        && task.getSpec().getProxyPort() != 0)
+                .count();
+    }
+
+    public List<StatusFinding> findings() {
+        if (!settings.getEnabled()) {
+            return List.of();
+        }
+        List<StatusFinding> findings = new ArrayList<>();
+        for (Service service : visible.services().values()) {
+            if (ProxyResolver.isInactive(service.getSpec())) {
+                findings.add(inactive(service));
+            }
+            // An automatic rollback is not validated.
+            int port = ProxyResolver.publishedProxyPort(settings, service);
+            if (port != 0) {
+                findings.add(warning(
+                        Subject.of(service),
+                        "it publishes port " + port + ", which the HTTPS proxy needs",
+                        new Hint("publish another port", "")));
+            }
+        }
+        for (RouteTable.Conflict conflict : table.conflicts()) {
+            if (isVisible(conflict.route())) {
+                findings.add(warning(
+                        subject(conflict.route()),
+                        url(conflict.route()) + " is already in use by " + owner(conflict.winner()),
+                        new Hint("choose another name in the label " + ProxyLabels.HOST, "")));
+            }
+        }
+        for (ProxyRoute route : routes()) {
+            CertificateFindings.Report certificate = certificate(route);
+            if (!certificate.problem().isEmpty()) {
+                findings.add(new StatusFinding(
+                        Severity.WARNING,
+                        Category.CERTIFICATE,
+                        subject(route),
+                        route.getHost() + ": " + certificate.problem(),
+                        List.of(),
+                        certificate.hints()));
+            }
+        }
+        for (Node node : visible.nodes().values()) {
+            String domain = ProxyCommands.lanDomain(node);
+            if (!domain.isEmpty() && !domain.equals(settings.getLanDomain())) {
+                findings.add(warning(
+                        Subject.of(node),
+                        "its LAN domain is " + domain + ", but the proxy's is " + settings.getLanDomain()
+                                + ", so names under " + domain + " are not limited to LAN clients",
+                        new Hint(
+                                "change lan-domain on the node, or the proxy's",
+                                "skep proxy up --lan-domain " + domain)));
+            }
+        }
+        return findings;
+    }
+
+    private StatusFinding inactive(Service service) {
+        String noRoute = "it has no HTTPS route: ";
+        String accept = "skep proxy up --accept " + ShellWords.quote(DisplayFormat.serviceName(service));
+        try {
+            List<String> hosts =
+                    ProxyResolver.accepted(state, table, service).getProxy().getHostsList();
+            return warning(
+                    Subject.of(service),
+                    noRoute + "it requested " + String.join(", ", hosts) + " while the proxy was off",
+                    new Hint("check the names, and accept them", accept));
+        } catch (CommandException e) {
+            // The text of a conflict names the other service, which may be hidden from the caller.
+            String reason = e.code() == Code.ALREADY_EXISTS ? "one of its names is already in use" : e.text();
+            return warning(
+                    Subject.of(service), noRoute + reason, new Hint("correct its labels, and accept them", accept));
+        }
+    }
+
+    private String owner(ProxyRoute route) {
+        if (route.getDashboard()) {
+            return "the dashboard";
+        }
+        return isVisible(route) ? "service " + route.getServiceName() : "another service";
+    }
+
+    private static Subject subject(ProxyRoute route) {
+        return route.getDashboard()
+                ? Subject.CLUSTER
+                : new Subject("service", route.getServiceId(), route.getServiceName());
+    }
+
+    private static StatusFinding warning(Subject subject, String message, Hint hint) {
+        return new StatusFinding(Severity.WARNING, Category.PROXY, subject, message, hint);
+    }
+
+    /** Adds the routes of a service that has the host label, and their problems. */
+    void explain(Service service, FindingCollector collector) {
+        String name = DisplayFormat.serviceName(service);
+        if (!settings.getEnabled()) {
+            collector.add(
+                    name,
+                    Diagnosis.of("it has no HTTPS route: the proxy is off", new Hint("start it", "skep proxy up")));
+        }
+        for (StatusFinding finding : findings()) {
+            if (finding.subject().id().equals(service.getId())) {
+                collector.add(name, new Diagnosis(finding.message(), List.of(), finding.hints()));
+            }
+        }
+        for (ProxyRoute route : routes()) {
+            if (route.getServiceId().equals(service.getId())) {
+                collector.add(
+                        url(route),
+                        Diagnosis.of("routed to port " + route.getPort() + " for "
+                                + (route.getLanOnly() ? "LAN" : "all") + " clients; certificate: "
+                                + certificate(route).summary()));
+            }
+        }
+    }
+}

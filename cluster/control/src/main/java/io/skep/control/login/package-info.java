@@ -1,0 +1,5 @@
+/** Logins to the dashboard behind the HTTPS proxy. */
+@NullMarked
+package io.skep.control.login;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,202 @@
+package io.skep.control.proxy;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
+import io.skep.store.ClusterState;
+import io.skep.wire.HostOptions;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.PortConfig;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.ProxySpec;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts a service's proxy labels into effect, by storing their meaning in its spec. A rollback thus restores the routes.
+ * Only the port is part of the task spec, so other changes replace no task.
+ *
+ * <p>Labels that were set while the proxy was off have passed neither validation nor access control. They stay inactive
+ * until the names change or {@link ProxyCommands} accepts them. Otherwise an administrator who scales the service would
+ * activate them.
+ */
+public final class ProxyResolver {
+    private ProxyResolver() {}
+
+    /**
+     * Returns the spec with the routes that its labels ask for.
+     *
+     * @param spec with its host options resolved
+     * @param current the service before the update, or null for a new one
+     * @throws CommandException if the proxy is on and a label is invalid
+     */
+    public static ServiceSpec resolved(ClusterState state, ServiceSpec spec, @Nullable Service current) {
+        if (!takesEffect(state, spec, current)) {
+            return withoutRoutes(spec);
+        }
+        try {
+            return withRoutes(state, spec);
+        } catch (CommandException e) {
+            if (RouteTable.settings(state).getEnabled()) {
+                throw e;
+            }
+            return withoutRoutes(spec);
+        }
+    }
+
+    /** Returns the names that a spec would get; none if it is going to be rejected for an invalid label. */
+    public static ProxySpec requested(ClusterState state, ServiceSpec spec, @Nullable Service current) {
+        // A rollback brings its routes along.
+        if (current != null && spec.hasProxy() && spec.equals(current.getPreviousSpec())) {
+            return spec.getProxy();
+        }
+        try {
+            ProxySpec proxy = takesEffect(state, spec, current) ? ProxyLabels.parse(spec) : null;
+            return proxy == null ? ProxySpec.getDefaultInstance() : proxy;
+        } catch (CommandException e) {
+            return ProxySpec.getDefaultInstance();
+        }
+    }
+
+    private static boolean takesEffect(ClusterState state, ServiceSpec spec, @Nullable Service current) {
+        ServiceSpec before = current == null ? ServiceSpec.getDefaultInstance() : current.getSpec();
+        if (!RouteTable.settings(state).getEnabled()) {
+            return before.hasProxy() && ProxyLabels.of(spec).equals(ProxyLabels.of(before));
+        }
+        return isInactive(before)
+                ? !hostLabel(spec).equals(hostLabel(before))
+                : before.hasProxy() || !ProxyLabels.of(spec).equals(ProxyLabels.of(before));
+    }
+
+    private static String hostLabel(ServiceSpec spec) {
+        return spec.getAnnotations().getLabelsOrDefault(ProxyLabels.HOST, "");
+    }
+
+    /** Returns whether a stored spec has names that are not in effect. */
+    public static boolean isInactive(ServiceSpec spec) {
+        return !spec.hasProxy() && spec.getAnnotations().containsLabels(ProxyLabels.HOST);
+    }
+
+    private static ServiceSpec withoutRoutes(ServiceSpec spec) {
+        if (!spec.hasProxy() && spec.getTask().getProxyPort() == 0) {
+            return spec;
+        }
+        return spec.toBuilder()
+                .clearProxy()
+                .setTask(spec.getTask().toBuilder().clearProxyPort().clearProxyNeedsSkep())
+                .build();
+    }
+
+    private static ServiceSpec withRoutes(ClusterState state, ServiceSpec spec) {
+        ProxySpec proxy = ProxyLabels.parse(spec);
+        if (proxy == null) {
+            return withoutRoutes(spec);
+        }
+        checkReachable(state, spec);
+        int port = ProxyLabels.port(spec);
+        boolean published = ProxyLabels.tcpPorts(spec)
+                .anyMatch(each ->
+                        each.getPublishMode() == PortConfig.PublishMode.INGRESS && each.getTargetPort() == port);
+        return spec.toBuilder()
+                .setProxy(proxy)
+                .setTask(spec.getTask().toBuilder()
+                        .setProxyPort(port)
+                        .setProxyNeedsSkep(Lookups.hasIngressPorts(spec.getEndpoint()) && !published))
+                .build();
+    }
+
+    private static void checkReachable(ClusterState state, ServiceSpec spec) {
+        if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
+            throw conflicting("a job; use the mode replicated or global");
+        }
+        HostOptions options = spec.getTask().getContainer().getHostOptions();
+        if (options.getNoNetwork() || !options.getNetworkService().isEmpty()) {
+            throw conflicting("io.skep.network-mode; put the proxy labels on a service that has its own network");
+        }
+        for (NetworkAttachmentConfig config : Lookups.networksOf(spec)) {
+            Network network = Lookups.network(state, config.getTarget());
+            if (network != null && network.getSpec().getAnnotations().getName().equals("host")) {
+                throw conflicting("the network host; remove one of them");
+            }
+        }
+        if (Lookups.ingress(state) == null) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "service needs ingress network, but no ingress network is present");
+        }
+    }
+
+    private static CommandException conflicting(String other) {
+        return new CommandException(
+                Code.INVALID_ARGUMENT, "conflicting options: the label " + ProxyLabels.HOST + " and " + other);
+    }
+
+    /**
+     * Returns the spec that a service would have if its inactive labels were accepted.
+     *
+     * @throws CommandException if they are invalid, or a name is taken
+     */
+    public static ServiceSpec accepted(ClusterState state, RouteTable table, Service service) {
+        ServiceSpec spec = withRoutes(state, service.getSpec());
+        checkNames(table, service.getId(), spec);
+        return spec;
+    }
+
+    /** Rejects a created or updated service that takes a route or a port of the proxy. */
+    public static void checkConflicts(ClusterState state, Service service) {
+        ProxySettings settings = RouteTable.settings(state);
+        int port = settings.getEnabled() ? publishedProxyPort(settings, service) : 0;
+        if (port != 0) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "port '" + port + "' is already in use by the HTTPS proxy; give the service a name with the label "
+                            + ProxyLabels.HOST + " instead, or publish another port");
+        }
+        if (service.getSpec().hasProxy()) {
+            checkNames(RouteTable.of(state), service.getId(), service.getSpec());
+        }
+    }
+
+    /** Returns a port of the proxy that a service publishes, or 0. */
+    public static int publishedProxyPort(ProxySettings settings, Service service) {
+        return ProxyLabels.tcpPorts(service.getSpec())
+                .mapToInt(PortConfig::getPublishedPort)
+                .filter(port -> port == settings.getHttpPort() || port == settings.getHttpsPort())
+                .findFirst()
+                .orElse(0);
+    }
+
+    private static void checkNames(RouteTable table, String serviceId, ServiceSpec spec) {
+        for (String host : spec.getProxy().getHostsList()) {
+            ProxyRoute holder = table.holder(host, spec.getProxy().getPath());
+            if (holder != null && !holder.getServiceId().equals(serviceId)) {
+                throw new CommandException(
+                        Code.ALREADY_EXISTS,
+                        table.url(holder) + " is already in use by "
+                                + (holder.getDashboard()
+                                        ? "the dashboard; choose another name"
+                                        : "service " + holder.getServiceName() + "; choose another name or path"));
+            }
+        }
+    }
+
+    /** Returns a warning if the names of an accepted spec have no effect. */
+    public static List<String> warnings(ClusterState state, ServiceSpec spec) {
+        String noEffect = "label " + ProxyLabels.HOST + " has no effect";
+        if (!spec.getAnnotations().containsLabels(ProxyLabels.HOST)) {
+            return spec.getTask().getContainer().containsLabels(ProxyLabels.HOST)
+                    ? List.of("container " + noEffect
+                            + "; make it a service label with --label, or move it to deploy.labels in the stack file")
+                    : List.of();
+        }
+        if (!RouteTable.settings(state).getEnabled()) {
+            return List.of(noEffect + " while the proxy is off; start it with \"skep proxy up\"");
+        }
+        return spec.hasProxy()
+                ? List.of()
+                : List.of(noEffect + ", because it was set while the proxy was off; see \"skep proxy status\"");
+    }
+}

@@ -1,0 +1,159 @@
+package io.skep.control.proxy;
+
+import io.skep.common.network.ProxySyntax;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Cluster;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.ProxySpec;
+import io.skep.wire.Service;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The routes of a cluster state; empty while the proxy is off. It reads only what {@link ProxyResolver} stored, never a
+ * label.
+ *
+ * <p>Commands reject conflicts, but an automatic rollback can return to a name that was taken in the meantime. Such a
+ * service yields, and otherwise the older one wins.
+ */
+public final class RouteTable {
+    public static final int HTTP_PORT = 80;
+    public static final int HTTPS_PORT = 443;
+
+    static final Comparator<Service> PRECEDENCE = Comparator.comparing(RouteTable::wasRolledBack)
+            .thenComparing(service -> ProtoTimes.instant(service.getMeta().getCreatedAt()))
+            .thenComparing(Service::getId);
+
+    /** A route that is not served, because another one has its name and path. */
+    public record Conflict(ProxyRoute route, ProxyRoute winner) {}
+
+    private final ProxySettings settings;
+    private final Map<String, List<ProxyRoute>> byHost = new TreeMap<>();
+    private final List<Conflict> conflicts = new ArrayList<>();
+
+    private RouteTable(ProxySettings settings) {
+        this.settings = settings;
+    }
+
+    public static RouteTable of(ClusterState state) {
+        ProxySettings settings = settings(state);
+        RouteTable table = new RouteTable(settings);
+        if (!settings.getEnabled()) {
+            return table;
+        }
+        if (!settings.getDashboardHost().isEmpty()) {
+            table.add(ProxyRoute.newBuilder()
+                    .setHost(settings.getDashboardHost())
+                    .setLanOnly(!settings.getDashboardPublic())
+                    .setDashboard(true)
+                    .build());
+        }
+        state.services().values().stream()
+                .filter(service -> service.getSpec().hasProxy())
+                .sorted(PRECEDENCE)
+                .forEach(table::addRoutesOf);
+        return table;
+    }
+
+    public static ProxySettings settings(ClusterState state) {
+        Cluster cluster = state.cluster();
+        return cluster == null ? ProxySettings.getDefaultInstance() : cluster.getProxy();
+    }
+
+    /** Returns whether an event may change the routes. */
+    public static boolean isAffectedBy(Event<?> event) {
+        return event.as(Kind.CLUSTER) != null
+                || (event.before() instanceof Service before && before.getSpec().hasProxy())
+                || (event.after() instanceof Service after && after.getSpec().hasProxy());
+    }
+
+    /** Only an automatic rollback leaves no previous spec. */
+    private static boolean wasRolledBack(Service service) {
+        return switch (service.getUpdateStatus().getState()) {
+            case ROLLBACK_STARTED, ROLLBACK_PAUSED, ROLLBACK_COMPLETED -> !service.hasPreviousSpec();
+            default -> false;
+        };
+    }
+
+    void addRoutesOf(Service service) {
+        ProxySpec proxy = service.getSpec().getProxy();
+        for (String host : proxy.getHostsList()) {
+            boolean lanOnly = proxy.getClients() == ProxySpec.Clients.BY_NAME
+                    ? isLanName(host)
+                    : proxy.getClients() != ProxySpec.Clients.PUBLIC;
+            add(ProxyRoute.newBuilder()
+                    .setHost(host)
+                    .setPath(proxy.getPath())
+                    .setLanOnly(lanOnly)
+                    .setServiceId(service.getId())
+                    .setServiceName(DisplayFormat.serviceName(service))
+                    .setPort(service.getSpec().getTask().getProxyPort())
+                    .build());
+        }
+    }
+
+    private void add(ProxyRoute route) {
+        ProxyRoute winner = holder(route.getHost(), route.getPath());
+        if (winner != null) {
+            conflicts.add(new Conflict(route, winner));
+            return;
+        }
+        List<ProxyRoute> routes = byHost.computeIfAbsent(route.getHost(), _ -> new ArrayList<>());
+        routes.add(route);
+        // In reverse order, a path precedes its prefixes.
+        routes.sort(Comparator.comparing(ProxyRoute::getPath).reversed());
+    }
+
+    /** Returns the route that occupies a name and path. The dashboard shares its origin with no service. */
+    @Nullable
+    ProxyRoute holder(String host, String path) {
+        return routesOf(host).stream()
+                .filter(route -> route.getDashboard() || route.getPath().equals(path))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the routes by name, and within a name in the order in which they must be matched. */
+    public List<ProxyRoute> routes() {
+        return byHost.values().stream().flatMap(List::stream).toList();
+    }
+
+    public List<ProxyRoute> routesOf(String host) {
+        return List.copyOf(byHost.getOrDefault(host, List.of()));
+    }
+
+    /** Returns the names, sorted. */
+    public Set<String> hosts() {
+        return Collections.unmodifiableSet(byHost.keySet());
+    }
+
+    public List<Conflict> conflicts() {
+        return List.copyOf(conflicts);
+    }
+
+    public boolean isLanName(String host) {
+        return ProxySyntax.isUnder(host, settings.getLanDomain());
+    }
+
+    /** Returns {@code photos} for {@code photos.home}, or the empty string for a name outside the LAN domain. */
+    public static String withoutLanDomain(ClusterState state, String host) {
+        String suffix = "." + settings(state).getLanDomain();
+        return host.endsWith(suffix) ? host.substring(0, host.length() - suffix.length()) : "";
+    }
+
+    public String url(ProxyRoute route) {
+        int port = settings.getHttpsPort();
+        return "https://" + route.getHost() + (port == HTTPS_PORT ? "" : ":" + port) + route.getPath();
+    }
+}

@@ -1,0 +1,90 @@
+package io.skep.manager.dispatcher;
+
+import io.skep.control.certificate.ServedCertificates;
+import io.skep.control.login.DashboardBackends;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.store.Commit;
+import io.skep.store.Kind;
+import io.skep.wire.Node;
+import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyConfigUpdate;
+import io.skep.wire.ServedCertificate;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the proxy's configuration once per change, for all sessions of a manager. Thread-safe. */
+final class ProxyConfigs {
+    private static final List<Kind<?>> SOURCES =
+            List.of(Kind.CLUSTER, Kind.NODE, Kind.SERVICE, Kind.SECRET, Kind.PROXY_CERTIFICATE, Kind.DASHBOARD_LOGIN);
+
+    /** The tables that the configuration was built from. They are immutable, and compared by identity. */
+    private List<?> tables = List.of();
+
+    private ProxyConfig config = ProxyConfig.getDefaultInstance();
+
+    /** Returns whether a commit may change the configuration. */
+    static boolean isAffectedBy(Commit commit) {
+        boolean enabled = RouteTable.settings(commit.before()).getEnabled()
+                || RouteTable.settings(commit.after()).getEnabled();
+        return enabled && !tables(commit.before()).equals(tables(commit.after()));
+    }
+
+    private static List<?> tables(ClusterState state) {
+        return SOURCES.stream().<Object>map(state::table).toList();
+    }
+
+    /** Returns the configuration for a node, or null if it runs no proxy and so must not get the keys. */
+    @Nullable
+    ProxyConfig of(ClusterState state, Node node) {
+        return RouteTable.settings(state).getEnabled() && NodeCapabilities.runsProxy(node) ? current(state) : null;
+    }
+
+    private synchronized ProxyConfig current(ClusterState state) {
+        List<?> latest = tables(state);
+        if (!latest.equals(tables)) {
+            ProxyConfig built = build(state);
+            // The same instance makes each session's comparison trivial.
+            config = built.equals(config) ? config : built;
+            tables = latest;
+        }
+        return config;
+    }
+
+    private static ProxyConfig build(ClusterState state) {
+        RouteTable routes = RouteTable.of(state);
+        ProxyConfig.Builder config = ProxyConfig.newBuilder()
+                .setSettings(RouteTable.settings(state))
+                .addAllRoutes(routes.routes())
+                .addAllCertificates(ServedCertificates.of(state, routes))
+                .setAcmeThumbprint(ServedCertificates.acmeThumbprint(state));
+        if (!config.getSettings().getDashboardHost().isEmpty()) {
+            config.setDashboard(DashboardBackends.of(state));
+        }
+        return config.build();
+    }
+
+    /** Returns the update for a stream whose last message had the configuration {@code sent}, or none. */
+    static ProxyConfigUpdate update(@Nullable ProxyConfig sent, ProxyConfig next) {
+        if (next.equals(sent)) {
+            return ProxyConfigUpdate.getDefaultInstance();
+        }
+        Map<String, ServedCertificate> known = new HashMap<>();
+        if (sent != null) {
+            sent.getCertificatesList().forEach(certificate -> known.put(certificate.getId(), certificate));
+        }
+        ProxyConfig.Builder config = next.toBuilder().clearCertificates();
+        for (ServedCertificate certificate : next.getCertificatesList()) {
+            config.addCertificates(
+                    certificate.equals(known.get(certificate.getId()))
+                            ? ServedCertificate.newBuilder()
+                                    .setId(certificate.getId())
+                                    .build()
+                            : certificate);
+        }
+        return ProxyConfigUpdate.newBuilder().setConfig(config).build();
+    }
+}

@@ -24,6 +24,8 @@ class CommandTreeTest {
             "access socket",
             "address set",
             "address unset",
+            "proxy up",
+            "proxy down",
             "backup create",
             "backup configure",
             "backup cancel",

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "up",
         description = "Start the proxy on all Skep nodes, or change its settings. Omitted options keep their values.",
-        footer = "skep proxy up --dashboard skep.home",
+        footer = "skep proxy up --lan-subnet 10.8.0.0/24",
         mixinStandardHelpOptions = true)
 final class ProxyUpCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -46,18 +46,6 @@ final class ProxyUpCommand implements Callable<Integer> {
     private List<String> lanSubnets = new ArrayList<>();
 
     @Option(
-            names = "--dashboard",
-            paramLabel = "NAME",
-            description = "Serve the dashboard at this name; \"\" stops that")
-    private @Nullable String dashboard;
-
-    @Option(
-            names = "--dashboard-access",
-            paramLabel = "lan|public",
-            description = "Clients that may open the dashboard (default: lan)")
-    private @Nullable String dashboardAccess;
-
-    @Option(
             names = "--accept",
             paramLabel = "SERVICE",
             description = "Accept the names that a service requested while the proxy was off; repeatable")
@@ -69,30 +57,21 @@ final class ProxyUpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, @Nullable Object> request = request();
-
-        ProxyStatusCommand.print(terminal.out(), daemon.api().post(ProxyCommand.PATH, request));
+        ProxyStatusCommand.print(terminal.out(), daemon.api().post(ProxyCommand.PATH, request()));
         return CommandLine.ExitCode.OK;
     }
 
-    private Map<String, @Nullable Object> request() throws IOException {
+    private Map<String, @Nullable Object> request() {
         Map<String, @Nullable Object> request = new LinkedHashMap<>();
         request.put("HTTPPort", httpPort);
         request.put("HTTPSPort", httpsPort);
         request.put("LANDomain", lanDomain);
-        request.put("Dashboard", dashboard);
         request.put("Accept", accept);
         request.values().removeIf(Objects::isNull);
         if (!lanSubnets.isEmpty()) {
             request.put(
                     "LANSubnets",
                     lanSubnets.stream().filter(subnet -> !subnet.isEmpty()).toList());
-        }
-        if (dashboardAccess != null) {
-            if (!List.of("lan", "public").contains(dashboardAccess)) {
-                throw new IOException("invalid --dashboard-access \"" + dashboardAccess + "\": expected lan or public");
-            }
-            request.put("DashboardPublic", dashboardAccess.equals("public"));
         }
         return request;
     }

@@ -5,6 +5,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -12,6 +13,7 @@ import io.skep.store.view.RegistryNames;
 import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.PortConfig;
+import io.skep.wire.ProxySettings;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Service;
@@ -80,6 +82,12 @@ public final class RegistryCommands {
         }
         if (settings.getEnabled()) {
             BoundPortRules.checkRegistryPort(state, settings.getPort());
+            ProxySettings proxy = RouteTable.settings(state);
+            if (proxy.getEnabled()
+                    && List.of(proxy.getHttpPort(), proxy.getHttpsPort()).contains(settings.getPort())) {
+                throw invalid("port " + settings.getPort()
+                        + " is already in use by the HTTPS proxy; choose another registry port with --port");
+            }
         }
     }
 

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 
 /** Replaces the hints whose command a caller may not run. A command that is not listed here needs the admin role. */
 public final class CallerHints {
-    private static final Pattern READS =
-            Pattern.compile("(docker service (logs|ps|inspect)|skep (why|status|job logs|volume (ls|inspect)))( .*)?");
+    private static final Pattern READS = Pattern.compile(
+            "(docker service (logs|ps|inspect)|skep (why|status|proxy status|job logs|volume (ls|inspect)))( .*)?");
     private static final Pattern CHANGES_SERVICE =
             Pattern.compile("(docker service (update|rollback)|skep job run) .*");
 

@@ -7,6 +7,7 @@ import io.skep.control.allocator.HostSubnets;
 import io.skep.control.command.NetworkCommands;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.EngineVersion;
+import io.skep.control.model.Lookups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
@@ -140,7 +141,7 @@ public final class ClusterConditions {
     static List<NodeConditionReport> affecting(ClusterState visible, Node node, Service service, boolean hasTask) {
         List<PortConfig> ports = service.getEndpoint().getPortsList();
         List<BoundPort> bound = BoundPorts.of(service.getSpec().getTask());
-        boolean usesMesh = !bound.isEmpty()
+        boolean usesMesh = Lookups.hasUnlistedPorts(service.getSpec().getTask())
                 || ports.stream().anyMatch(port -> port.getPublishMode() == PortConfig.PublishMode.INGRESS);
         return of(visible, node).stream()
                 .filter(condition -> {

@@ -37,7 +37,6 @@ public final class ProxyCommands {
         if (change.getEnabled()) {
             ProxySettings settings = changed(state, change);
             checkPorts(state, settings);
-            checkDashboard(state, settings);
             store(transaction, settings);
             activateLabels(transaction, change.getAcceptList());
         } else {
@@ -46,6 +45,18 @@ public final class ProxyCommands {
                     RouteTable.settings(state).toBuilder().setEnabled(false).build());
         }
         return CommandResult.getDefaultInstance();
+    }
+
+    /** Routes a name to the dashboard; the empty name removes the route. */
+    public static void setDashboard(Transaction transaction, String name, boolean isPublic) {
+        String host = name("dashboard name", name, ProxySyntax::isHost, ProxySyntax.HOST_EXPECTED);
+        checkDashboard(transaction.state(), host);
+        store(
+                transaction,
+                RouteTable.settings(transaction.state()).toBuilder()
+                        .setDashboardHost(host)
+                        .setDashboardPublic(isPublic)
+                        .build());
     }
 
     /** Takes the LAN domain from a node that serves one, if the proxy was started without. */
@@ -98,16 +109,6 @@ public final class ProxyCommands {
         if (change.hasLanSubnets()) {
             settings.clearLanSubnets()
                     .addAllLanSubnets(subnets(change.getLanSubnets().getSubnetsList()));
-        }
-        if (change.hasDashboardHost()) {
-            String host =
-                    name("dashboard name", change.getDashboardHost(), ProxySyntax::isHost, ProxySyntax.HOST_EXPECTED);
-            if (!host.equals(settings.getDashboardHost())) {
-                settings.setDashboardHost(host).clearDashboardPublic();
-            }
-        }
-        if (change.hasDashboardPublic()) {
-            settings.setDashboardPublic(change.getDashboardPublic());
         }
         return settings.build();
     }
@@ -162,11 +163,7 @@ public final class ProxyCommands {
                         + "; free that port, or choose others with --http-port and --https-port");
     }
 
-    private static void checkDashboard(ClusterState state, ProxySettings settings) {
-        String host = settings.getDashboardHost();
-        if (host.isEmpty() && settings.getDashboardPublic()) {
-            throw invalid("a public dashboard needs a name; add --dashboard NAME");
-        }
+    private static void checkDashboard(ClusterState state, String host) {
         for (Service service : state.services().values()) {
             if (service.getSpec().getProxy().getHostsList().contains(host)) {
                 throw invalid("the name " + host + " is already in use by service " + DisplayFormat.serviceName(service)

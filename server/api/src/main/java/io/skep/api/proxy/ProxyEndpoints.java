@@ -75,12 +75,6 @@ public final class ProxyEndpoints {
         if (in.has("LANSubnets")) {
             change.setLanSubnets(UpdateProxy.Subnets.newBuilder().addAllSubnets(in.texts("LANSubnets")));
         }
-        if (in.has("Dashboard")) {
-            change.setDashboardHost(in.text("Dashboard"));
-        }
-        if (in.has("DashboardPublic")) {
-            change.setDashboardPublic(in.flag("DashboardPublic"));
-        }
         return change.build();
     }
 

@@ -14,6 +14,7 @@ import io.skep.backup.mount.MountCoverage;
 import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
 import io.skep.control.model.HostOptionResolver;
+import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -201,6 +202,7 @@ public final class ServiceEndpoints {
         warnings.addAll(BackupExclusions.warnings(before, state, service));
         warnings.addAll(MountCoverage.updateWarnings(state, service));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
+        warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
         warnings.addAll(UnservedPorts.warnings(state, service));
         return warnings;
     }

@@ -38,6 +38,7 @@
     <module>server/config</module>
     <module>server/registry</module>
     <module>server/backup</module>
+    <module>server/proxy</module>
     <module>server/node</module>
     <module>server/api</module>
     <module>server/daemon</module>
@@ -228,6 +229,11 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>proxy</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>proxy</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>manager</artifactId>
     </dependency>
     <dependency>

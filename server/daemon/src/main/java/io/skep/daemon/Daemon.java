@@ -31,6 +31,7 @@ import io.skep.node.NodeRunner;
 import io.skep.node.NodeSettings;
 import io.skep.node.SwarmNode;
 import io.skep.node.TrustedClock;
+import io.skep.proxy.NodeProxy;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
 import io.skep.wire.Platform;
@@ -82,6 +83,7 @@ final class Daemon {
     private final LoadedConfiguration atStart;
     private volatile Configuration configuration;
     private @Nullable EngineExecutor executor;
+    private @Nullable NodeProxy proxy;
     private @Nullable NodeRunner swarmNode;
     private String withoutExecutor = "";
     private volatile @Nullable ServerCertificates certificates;
@@ -273,12 +275,27 @@ final class Daemon {
                 swarm.managers().stream().map(HostAndPort::toString).toList(),
                 configuration.lan().interfaceName(),
                 lanNames(),
+                engine == null ? null : createProxy(engine),
                 new NodeCallHandler(engine, configuration.dataRoot())::handle,
                 swarm.dockerDataRoot(),
                 swarm.backupInterval(),
                 conditions,
                 clock,
                 HostMachine.processAge());
+    }
+
+    private NodeProxy createProxy(Engine engine) {
+        NodeProxy made = register(
+                "proxy",
+                new NodeProxy(
+                        "haproxy",
+                        configuration.execRoot().resolve("proxy"),
+                        configuration.lan().clients(),
+                        backends -> engine.networks().cluster().setProxyBackends(backends),
+                        conditions));
+        made.resume();
+        proxy = made;
+        return made;
     }
 
     private @Nullable LanDnsService lanNames() {
@@ -394,8 +411,8 @@ final class Daemon {
         if (swarmNode != null) {
             swarmNode.releaseFloatingAddress();
         }
-        if (executor != null) {
-            hostShutdown.stopContainersIfNeeded(executor);
+        if (executor != null && proxy != null) {
+            hostShutdown.stopContainersIfNeeded(executor, proxy);
         }
         StopSignal.Outcome end = stop.run(this::close, configuration.shutdownTimeout());
         return switch (end) {

@@ -1,6 +1,7 @@
 package io.skep.daemon;
 
 import io.skep.common.EngineException;
+import io.skep.proxy.NodeProxy;
 import io.skep.task.EngineExecutor;
 import java.time.Duration;
 import java.util.Optional;
@@ -8,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the containers before the daemon exits, if the host is shutting down or the daemon was stopped by SIGPWR. After
- * any other stop they keep running, and the next daemon adopts them.
+ * Stops the containers and the proxy before the daemon exits, if the host is shutting down or the daemon was stopped by
+ * SIGPWR. After any other stop they keep running, and the next daemon adopts them.
  *
  * <p>This comes before the daemon closes anything, so tasks still have their networks, DNS, logs and managers. The
  * grace periods of the containers limit it, not {@code shutdown-timeout}.
@@ -34,16 +35,20 @@ final class HostShutdown {
     }
 
     /** Returns when the containers have stopped or may keep running, or at a second signal. */
-    void stopContainersIfNeeded(EngineExecutor executor) {
-        var _ = stop.run(() -> run(executor), Optional.empty());
+    void stopContainersIfNeeded(EngineExecutor executor, NodeProxy proxy) {
+        var _ = stop.run(() -> run(executor, proxy), Optional.empty());
     }
 
-    private void run(EngineExecutor executor) {
+    private void run(EngineExecutor executor, NodeProxy proxy) {
         Thread extender = Thread.ofVirtual().name("extend-timeout").start(this::extendTimeout);
         try {
             if (requested || serviceManager.isHostShuttingDown()) {
                 LOG.info("host shutdown: stopping all containers");
-                executor.stopForShutdown();
+                try {
+                    executor.stopForShutdown();
+                } finally {
+                    proxy.shutDown();
+                }
             }
         } catch (EngineException e) {
             LOG.warn("host shutdown: failed to stop containers: {}", e.text());

@@ -31,6 +31,7 @@ public final class LanDnsService implements AutoCloseable {
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final List<InetAddress> nameServers;
     private final LanDnsServer server;
+    private final String domain;
     private final String lanInterface;
     private boolean warned;
     private ClusterNames told = ClusterNames.getDefaultInstance();
@@ -45,9 +46,14 @@ public final class LanDnsService implements AutoCloseable {
      * @param nameServers the servers for all other names, asked before those of this host
      */
     public LanDnsService(String domain, List<Subnet> clients, String lanInterface, List<String> nameServers) {
+        this.domain = domain;
         this.lanInterface = lanInterface;
         this.nameServers = nameServers.stream().map(Subnet::address).toList();
         this.server = new LanDnsServer(domain, clients, this::resolvers, executor);
+    }
+
+    String domain() {
+        return domain;
     }
 
     private List<InetAddress> resolvers() {

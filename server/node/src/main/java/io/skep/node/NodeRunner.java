@@ -128,7 +128,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             switch (directory.credentials().load(null)) {
-                case Stored.Absent nothing -> phase = new Phase.Inactive("");
+                case Stored.Absent nothing -> {
+                    stopProxy();
+                    phase = new Phase.Inactive("");
+                }
                 case Stored.Locked locked -> {
                     LOG.warn(SwarmErrors.lockedText());
                     phase = new Phase.Locked();
@@ -658,6 +661,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private void deleteState() {
+        stopProxy();
         try {
             directory.delete();
         } catch (IOException e) {
@@ -688,6 +692,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     inside.node().close();
                 }
             }
+            stopProxy();
             removeTasks();
             directory.delete();
             phase = new Phase.Inactive("");
@@ -711,6 +716,12 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         }
         if (phase instanceof Phase.Active inside) {
             inside.node().close();
+        }
+    }
+
+    private void stopProxy() {
+        if (settings.proxy() != null) {
+            settings.proxy().turnOff();
         }
     }
 

@@ -2,6 +2,7 @@ package io.skep.node;
 
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.common.NodeConditions;
+import io.skep.proxy.NodeProxy;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param managerHints additional host:port addresses at which to look for managers
  * @param lanInterface the interface whose addresses LAN DNS gives for this node; empty for the advertised one
  * @param lanNames the LAN DNS service; null if disabled
+ * @param proxy the HTTPS proxy; null if this node runs no containers
  * @param calls handles managers' requests for this node's containers
  * @param dockerDataRoot the data-root of a Docker Engine on this host that should reach the cluster's registry
  * @param backupInterval the shortest time between a manager's local backups; zero disables them
@@ -43,6 +45,7 @@ public record NodeSettings(
         List<String> managerHints,
         String lanInterface,
         @Nullable LanDnsService lanNames,
+        @Nullable NodeProxy proxy,
         NodeCallResponder calls,
         Optional<Path> dockerDataRoot,
         Duration backupInterval,

@@ -10,6 +10,7 @@ import io.skep.agent.exec.ClusterNetworkConfig;
 import io.skep.agent.exec.GrpcNetworkAttacher;
 import io.skep.agent.exec.NodeAddresses;
 import io.skep.agent.exec.TaskExecutor;
+import io.skep.agent.session.ProxyConfigTracker;
 import io.skep.agent.task.FileTaskStore;
 import io.skep.agent.task.RejectingTaskRunner;
 import io.skep.agent.task.TaskManager;
@@ -75,6 +76,7 @@ final class RunningNode implements AutoCloseable {
     private final RoleReconciler role;
     private final ManagerDiscovery discovery;
     private final FloatingAddressService floatingAddress;
+    private final ProxyConfigTracker proxyConfig = new ProxyConfigTracker();
     private final NodeThreads threads = new NodeThreads();
 
     /**
@@ -163,6 +165,12 @@ final class RunningNode implements AutoCloseable {
         role.watchCredentials();
         if (settings.lanNames() != null) {
             settings.lanNames().start(location.current().advertise().host());
+        }
+        if (settings.proxy() != null) {
+            settings.proxy()
+                    .setLanAddresses(() -> LanAddresses.find(
+                            settings.lanInterface(),
+                            location.current().advertise().host()));
         }
         role.start();
         floatingAddress.start(threads);
@@ -353,6 +361,8 @@ final class RunningNode implements AutoCloseable {
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
                 .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)
+                .setLanDomain(
+                        settings.lanNames() == null ? "" : settings.lanNames().domain())
                 .build();
     }
 
@@ -465,6 +475,9 @@ final class RunningNode implements AutoCloseable {
             if (settings.lanNames() != null) {
                 settings.lanNames().update(message.getNames());
             }
+            if (settings.proxy() != null) {
+                settings.proxy().update(proxyConfig.apply(message));
+            }
             if (message.hasNode()) {
                 HostReport.checkSubnets(message.getNode(), settings.conditions());
             }
@@ -512,6 +525,9 @@ final class RunningNode implements AutoCloseable {
             }
             if (SwarmErrors.isNodeRemoved(status, nodeId())) {
                 role.onRemoved();
+                if (settings.proxy() != null) {
+                    settings.proxy().turnOff();
+                }
             }
         }
     }

@@ -110,6 +110,7 @@ final class TestNodes implements AutoCloseable {
                 List.of(managerHints),
                 "",
                 null,
+                null,
                 (_, _, call) -> call.cancel("this node has no API", null),
                 Optional.empty(),
                 backupInterval,

@@ -95,6 +95,9 @@ final class TaskAnnouncement {
                         port.getPublishedPort(),
                         port.getTargetPort(),
                         Subnet.address(port.getAddress())));
-        return Stream.concat(ingress, bound).toList();
+        int proxyPort = task.getSpec().getProxyPort();
+        Stream<ServiceNetwork.Port> proxied =
+                proxyPort == 0 ? Stream.empty() : Stream.of(ServiceNetwork.Port.forProxy(proxyPort));
+        return Stream.concat(Stream.concat(ingress, bound), proxied).toList();
     }
 }

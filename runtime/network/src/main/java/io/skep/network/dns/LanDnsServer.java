@@ -48,19 +48,6 @@ public final class LanDnsServer implements AutoCloseable {
     private static final int TTL_SECONDS = 5;
 
     private static final long SAME_QUESTION_SECONDS = 15;
-    private static final int IPV6_NEIGHBOURS = 64;
-
-    /** Subnets that are not routed on the internet. */
-    private static final List<Subnet> PRIVATE = List.of(
-            Subnet.parse("10.0.0.0/8"),
-            Subnet.parse("172.16.0.0/12"),
-            Subnet.parse("192.168.0.0/16"),
-            Subnet.parse("100.64.0.0/10"),
-            Subnet.parse("169.254.0.0/16"),
-            Subnet.parse("127.0.0.0/8"),
-            Subnet.parse("::1/128"),
-            Subnet.parse("fc00::/7"),
-            Subnet.parse("fe80::/10"));
 
     private final String domain;
     private final List<Subnet> clients;
@@ -186,13 +173,8 @@ public final class LanDnsServer implements AutoCloseable {
     private final class LanHandler implements DnsListener.Handler {
         @Override
         public boolean accepts(InetAddress client) {
-            boolean known = PRIVATE.stream().anyMatch(each -> each.contains(client))
-                    || clients.stream().anyMatch(each -> each.contains(client))
-                    || listeners.keySet().stream()
-                            .anyMatch(each -> each.getAddress().length == 16
-                                    && new Subnet(each, IPV6_NEIGHBOURS)
-                                            .network()
-                                            .contains(client));
+            boolean known =
+                    LanClients.subnets(clients, listeners.keySet()).stream().anyMatch(each -> each.contains(client));
             if (!known && warned.compareAndSet(false, true)) {
                 LOG.warn(
                         "lan dns: ignoring queries from {}, which is not on a private network; allow it with lan-clients",

@@ -12,6 +12,7 @@ import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Pinger;
 import io.skep.network.probe.ProbeTargets;
+import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ServiceNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -493,6 +494,11 @@ public final class ClusterNetworks implements AutoCloseable {
     public synchronized void setMissingAliases(Map<String, Map<String, Set<String>>> aliases) {
         missingAliases = Map.copyOf(aliases);
         networks.forEach((id, joined) -> joined.setMissingAliases(aliases.getOrDefault(id, Map.of())));
+    }
+
+    /** Sets the services that this node's HTTPS proxy reaches, by id. */
+    public void setProxyBackends(Map<String, ProxyBackend> backends) {
+        services.setProxyBackends(backends);
     }
 
     /** Whether a local endpoint is in DNS and load balancing: it has been announced, and not withdrawn. */

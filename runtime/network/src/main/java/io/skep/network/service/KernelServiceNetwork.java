@@ -99,6 +99,11 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
+    public void setProxyBackends(Map<String, ProxyBackend> backends) {
+        mesh.setProxyBackends(backends);
+    }
+
+    @Override
     public void compare(NftablesComparison comparison) throws IOException {
         // The rules inside containers are never repaired.
         if (!comparison.differences().isRepairing()) {

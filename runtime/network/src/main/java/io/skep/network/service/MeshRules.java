@@ -12,6 +12,9 @@ final class MeshRules {
              # prerouting must not know those on the loopback: any host on the LAN could send to them.
              map bound { type ipv4_addr . inet_proto . inet_service : verdict; }
              map loopback { type ipv4_addr . inet_proto . inet_service : verdict; }
+             # The backends of the HTTPS proxy, by the first address of their block. These are on the loopback too.
+             map proxied { type ipv4_addr : verdict; }
+             set closed-proxied { type ipv4_addr; }
              map here { type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }
              map hosts { type ether_addr : mark; }
              map zones { typeof ether saddr : ct zone; }
@@ -43,6 +46,7 @@ final class MeshRules {
              }
              chain output {
               type nat hook output priority -101;
+              ip daddr & PROXY_MASK vmap @proxied
               ip daddr . meta l4proto . th dport vmap @loopback
               fib daddr type local ip daddr . meta l4proto . th dport vmap @bound
               fib daddr type local meta l4proto . th dport vmap @ports
@@ -71,6 +75,7 @@ final class MeshRules {
               meta l4proto . th dport @closed reject
               ip daddr . meta l4proto . th dport @closed-bound meta l4proto tcp reject with tcp reset
               ip daddr . meta l4proto . th dport @closed-bound reject
+              ip daddr & PROXY_MASK @closed-proxied meta l4proto tcp reject with tcp reset
              }
             """;
 
@@ -99,6 +104,7 @@ final class MeshRules {
         // Tasks see this host's data path address rather than 127.0.0.1.
         String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
         return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
+                .replace("PROXY_MASK", ProxyBackend.BLOCK_MASK)
                 .replace("LINK", RoutingMesh.LINK)
                 .replace("SUBNET", subnet.toString())
                 .replace("ALIASES", IngressGateway.aliases(subnet).toString())

@@ -23,6 +23,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -57,7 +59,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A port that another process has bound is not published until it is free; other nodes still reach the tasks here.
  *
- * <p>A port that is bound to an address differs only in the first step, which matches that address alone.
+ * <p>A port that is bound to an address differs only in the first step, which matches that address alone. So does a
+ * {@link ProxyBackend}.
  *
  * <p>Thread-safe. Changes are batched and applied on the executor.
  */
@@ -137,6 +140,7 @@ final class RoutingMesh {
 
     private final Map<String, PublishedService> services = new TreeMap<>();
     private Map<InetAddress, InetAddress> peers = Map.of();
+    private Map<String, ProxyBackend> proxyBackends = Map.of();
 
     /** Serializes changes to the kernel state. */
     private final ReentrantLock kernel = new ReentrantLock();
@@ -177,6 +181,16 @@ final class RoutingMesh {
                 return;
             }
             peers = Map.copyOf(advertised);
+        }
+        scheduleUpdate();
+    }
+
+    void setProxyBackends(Map<String, ProxyBackend> backends) {
+        synchronized (stateLock) {
+            if (proxyBackends.equals(backends)) {
+                return;
+            }
+            proxyBackends = Map.copyOf(backends);
         }
         scheduleUpdate();
     }
@@ -412,14 +426,20 @@ final class RoutingMesh {
     private DesiredState desiredState(IngressState state) throws IOException {
         List<PublishedService> all;
         Map<InetAddress, InetAddress> hosts;
+        Map<ProxyBackend, Map<List<Port>, List<Task>>> proxied = new HashMap<>();
         synchronized (stateLock) {
             all = List.copyOf(services.values());
             hosts = peers;
+            proxyBackends.forEach((id, backend) -> {
+                PublishedService service = services.get(id);
+                proxied.put(backend, service == null ? Map.of() : service.tasks());
+            });
         }
         Map<HostPort, String> names = new HashMap<>();
         for (PublishedService service : all) {
             service.tasks().keySet().stream()
                     .flatMap(List::stream)
+                    .filter(port -> !port.isForProxy())
                     .forEach(port -> names.put(HostPort.of(port), service.name()));
         }
         ports.reserve(names);
@@ -457,6 +477,7 @@ final class RoutingMesh {
         }
         targetsByPort.forEach((port, enabled) ->
                 ports.translatedAddress(port).ifPresent(address -> publish(port, address, enabled, wanted)));
+        proxied.forEach((backend, tasks) -> publishToProxy(backend, tasks, state.stock != null, wanted));
         return wanted;
     }
 
@@ -593,14 +614,7 @@ final class RoutingMesh {
             return;
         }
         String chain = port.protocol() + "-" + port.number() + (everywhere ? "" : "-" + Subnet.text(address));
-        String choices = IntStream.range(0, targets.size())
-                .mapToObj(index -> index + " : " + targets.get(index))
-                .collect(Collectors.joining(", "));
-        rules.chains()
-                .put(
-                        chain,
-                        "meta l4proto " + port.protocol() + " dnat ip addr . port to numgen inc mod " + targets.size()
-                                + " map { " + choices + " }");
+        rules.chains().put(chain, roundRobin(port.protocol(), targets));
         if (everywhere) {
             rules.element("ports", key, "goto " + chain);
         } else if (address.isLoopbackAddress()) {
@@ -612,6 +626,52 @@ final class RoutingMesh {
         if (port.protocol().equals("udp")) {
             wanted.udpPorts().add(port);
         }
+    }
+
+    private static void publishToProxy(
+            ProxyBackend backend, Map<List<Port>, List<Task>> tasksByPorts, boolean hasGateway, DesiredState wanted) {
+        List<String> targets = new ArrayList<>();
+        tasksByPorts.forEach((group, tasks) -> proxyPort(group, backend.targetPort())
+                .ifPresentOrElse(
+                        port -> targets.addAll(route(
+                                port,
+                                Objects.requireNonNull(TunnelPorts.of(group).get(port)),
+                                tasks,
+                                hasGateway,
+                                wanted)),
+                        () -> {
+                            // A Docker Engine filters a task's ingress address only if the task has ingress ports.
+                            List<Task> open = tasks.stream()
+                                    .filter(task -> group.isEmpty() && task.location() instanceof Location.DockerNode)
+                                    .toList();
+                            int number = backend.targetPort();
+                            targets.addAll(route(new Port("tcp", number, number), number, open, hasGateway, wanted));
+                        }));
+        String address = Subnet.text(backend.address());
+        if (targets.isEmpty()) {
+            wanted.rules().element("closed-proxied", address, "");
+        } else {
+            wanted.rules().chains().put("proxy-" + address, roundRobin("tcp", targets));
+            wanted.rules().element("proxied", address, "goto proxy-" + address);
+        }
+    }
+
+    /** Returns the port that a task announces for the proxy, or else a published one with the same target. */
+    private static Optional<Port> proxyPort(List<Port> ports, int target) {
+        return ports.stream()
+                .filter(Port::isForProxy)
+                .findFirst()
+                .or(() -> ports.stream()
+                        .filter(port -> port.protocol().equals("tcp") && port.target() == target)
+                        .findFirst());
+    }
+
+    private static String roundRobin(String protocol, List<String> targets) {
+        String choices = IntStream.range(0, targets.size())
+                .mapToObj(index -> index + " : " + targets.get(index))
+                .collect(Collectors.joining(", "));
+        return "meta l4proto " + protocol + " dnat ip addr . port to numgen inc mod " + targets.size() + " map { "
+                + choices + " }";
     }
 
     /**

@@ -46,6 +46,15 @@ public interface ServiceNetwork extends AutoCloseable {
         public Port(String protocol, int published, int target) {
             this(protocol, published, target, null);
         }
+
+        /** Returns the port at which a task serves the HTTPS proxy: a bound port that no host opens. */
+        public static Port forProxy(int target) {
+            return new Port("tcp", 0, target, ProxyBackend.RANGE.address());
+        }
+
+        boolean isForProxy() {
+            return equals(forProxy(target));
+        }
     }
 
     /**
@@ -144,6 +153,9 @@ public interface ServiceNetwork extends AutoCloseable {
 
     /** Frees the ports of a service. */
     void unpublish(String service);
+
+    /** Sets the services that this node's HTTPS proxy reaches, by id. */
+    void setProxyBackends(Map<String, ProxyBackend> backends);
 
     /** Compares the kernel with the desired state. */
     void compare(NftablesComparison comparison) throws IOException;

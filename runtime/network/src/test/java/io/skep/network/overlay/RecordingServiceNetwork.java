@@ -1,6 +1,7 @@
 package io.skep.network.overlay;
 
 import io.skep.network.kernel.NftablesComparison;
+import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ServiceNetwork;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -27,6 +28,9 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     boolean isBusy;
 
     private final List<Runnable> waiting = new ArrayList<>();
+
+    @Override
+    public void setProxyBackends(Map<String, ProxyBackend> backends) {}
 
     @Override
     public void attach(String container, Attachment attachment) {

@@ -81,6 +81,7 @@ class FileTreeReplicationTest {
                 List.of(),
                 "",
                 null,
+                null,
                 new NodeCallHandler(null, root)::handle,
                 Optional.empty(),
                 Duration.ZERO,

@@ -1,0 +1,158 @@
+package io.skep.proxy;
+
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+
+/** A client of HAProxy's runtime API. Arguments must be free of whitespace and semicolons. */
+final class HaproxyApi {
+    private static final int TIMEOUT_SECONDS = 20;
+
+    /** HAProxy has responded with an error. */
+    static final class RejectedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RejectedException(String response) {
+            super(response.replace('\n', ' '));
+        }
+    }
+
+    /** A command must fit into HAProxy's buffer of 16 KiB, less its reserve. */
+    private static final int PAYLOAD_MAX = 15_000;
+
+    private final Path socket;
+
+    HaproxyApi(Path socket) {
+        this.socket = socket;
+    }
+
+    /** Returns the {@code description} of the running configuration. */
+    String description() throws IOException {
+        String prefix = "description: ";
+        return send("show info")
+                .lines()
+                .filter(line -> line.regionMatches(true, 0, prefix, 0, prefix.length()))
+                .map(line -> line.substring(prefix.length()))
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Replaces the entries of a map atomically, unless it has them already. */
+    void setMap(String map, Map<String, String> entries) throws IOException {
+        Map<String, String> current = new HashMap<>();
+        send("show map " + map)
+                .lines()
+                .map(line -> line.split(" ", 3))
+                .filter(words -> words.length == 3)
+                .forEach(words -> current.put(words[1], words[2]));
+        if (current.equals(entries)) {
+            return;
+        }
+        String prepared = expect("prepare map " + map, "New version created");
+        String version = "@" + prepared.substring(prepared.lastIndexOf(' ') + 1) + " " + map;
+        StringBuilder batch = new StringBuilder();
+        for (Map.Entry<String, String> entry : entries.entrySet()) {
+            String line = entry.getKey() + " " + entry.getValue() + "\n";
+            if (batch.length() + line.length() > PAYLOAD_MAX) {
+                expectSilence("add map " + version + " <<\n" + batch);
+                batch.setLength(0);
+            }
+            batch.append(line);
+        }
+        if (!batch.isEmpty()) {
+            expectSilence("add map " + version + " <<\n" + batch);
+        }
+        expectSilence("commit map " + version);
+    }
+
+    /** Returns the files of a certificate list. */
+    Set<String> certificates(String list) throws IOException {
+        return send("show ssl crt-list " + list)
+                .lines()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.split(" ", 2)[0])
+                .collect(Collectors.toSet());
+    }
+
+    void addCertificate(String list, String file, HaproxySetup.Certificate certificate) throws IOException {
+        String entry = file + " " + String.join(" ", certificate.names());
+        if (Math.max(certificate.pem().length(), entry.length()) > PAYLOAD_MAX) {
+            throw new RejectedException("the certificate is larger than " + PAYLOAD_MAX + " bytes");
+        }
+        // An interrupted attempt may have left the entry, and a transaction that blocks all others.
+        var _ = send("new ssl cert " + file);
+        try {
+            String set = "set ssl cert " + file + " <<\n" + certificate.pem();
+            if (!send(set).contains("Transaction ")) {
+                abortTransaction();
+                var _ = expect(set, "Transaction ");
+            }
+            var _ = expect("commit ssl cert " + file, "Success!");
+            var _ = expect("add ssl crt-list " + list + " <<\n" + entry + "\n", "Success!");
+        } catch (RejectedException e) {
+            abortTransaction();
+            var _ = send("del ssl cert " + file);
+            throw e;
+        }
+    }
+
+    private void abortTransaction() throws IOException {
+        for (String line : send("show ssl cert").lines().toList()) {
+            if (line.startsWith("*")) {
+                var _ = send("abort ssl cert " + line.substring(1));
+            }
+        }
+    }
+
+    void removeCertificate(String list, String file) throws IOException {
+        var _ = expect("del ssl crt-list " + list + " " + file, "deleted in crtlist");
+        var _ = expect("del ssl cert " + file, "deleted!");
+    }
+
+    private String expect(String command, String success) throws IOException {
+        String response = send(command);
+        if (!response.contains(success)) {
+            throw new RejectedException(response);
+        }
+        return response;
+    }
+
+    private void expectSilence(String command) throws IOException {
+        String response = send(command);
+        if (!response.isEmpty()) {
+            throw new RejectedException(response);
+        }
+    }
+
+    private String send(String command) throws IOException {
+        FutureTask<String> exchange = new FutureTask<>(() -> {
+            try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+                Channels.newOutputStream(channel).write((command + "\n").getBytes(StandardCharsets.UTF_8));
+                return new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8).strip();
+            }
+        });
+        // A Unix socket channel has no timeout, but an interrupt closes it.
+        Thread.ofVirtual().name("proxy-api").start(exchange);
+        try {
+            return exchange.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("HAProxy does not respond on " + socket, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while waiting for HAProxy", e);
+        } finally {
+            exchange.cancel(true);
+        }
+    }
+}

@@ -1,0 +1,277 @@
+package io.skep.proxy;
+
+import io.skep.certs.PrivateFiles;
+import io.skep.common.NodeCondition;
+import io.skep.common.NodeConditions;
+import io.skep.common.Subnet;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.SearchPath;
+import io.skep.network.dns.LanClients;
+import io.skep.network.service.ProxyBackend;
+import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyRoute;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the HTTPS proxy on this node as the managers configure it. While the proxy is off, it has no thread and no file.
+ *
+ * <p>HAProxy outlives the daemon. The last configuration is kept in the runtime directory, so the next daemon
+ * supervises it without a manager, and private keys never reach the disk.
+ *
+ * <p>Thread-safe. One thread applies the latest configuration, and skips those that it has missed.
+ */
+public final class NodeProxy implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeProxy.class);
+    private static final ProxyConfig OFF = ProxyConfig.getDefaultInstance();
+    private static final Duration PROCESS_CHECK = Duration.ofMillis(500);
+    private static final Duration RETRY = Duration.ofSeconds(3);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Bounds the time until a new IPv6 prefix or an upgraded HAProxy takes effect. */
+    private static final Duration FULL_CHECK = Duration.ofSeconds(30);
+
+    private static final String CONFIG_FILE = "config.pb";
+    private static final String BLOCKS_FILE = "blocks";
+
+    private final String program;
+    private final Path directory;
+    private final List<Subnet> lanClients;
+    private final Consumer<Map<String, ProxyBackend>> mesh;
+    private final NodeConditions conditions;
+    private final HaproxyProcess process;
+    private final Haproxy haproxy;
+    private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
+
+    private volatile ProxyConfig desired = OFF;
+    private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
+    private volatile @Nullable Thread thread;
+    private boolean closed;
+
+    // Only the thread uses these, once it has started.
+    private ProxyConfig stored = OFF;
+    private BackendBlocks blocks = new BackendBlocks();
+
+    /**
+     * Creates a proxy that is off.
+     *
+     * @param program the name or path of HAProxy's binary
+     * @param directory a runtime directory that only this proxy uses
+     * @param lanClients the subnets of {@code lan-clients}
+     * @param mesh opens the backends, by service id
+     */
+    public NodeProxy(
+            String program,
+            Path directory,
+            List<Subnet> lanClients,
+            Consumer<Map<String, ProxyBackend>> mesh,
+            NodeConditions conditions) {
+        this.program = program;
+        this.directory = directory;
+        this.lanClients = List.copyOf(lanClients);
+        this.mesh = mesh;
+        this.conditions = conditions;
+        this.process = new HaproxyProcess(directory);
+        this.haproxy = new Haproxy(directory, process);
+    }
+
+    /** Continues with the configuration of the previous daemon, if any. Must precede any update. */
+    public synchronized void resume() {
+        if (!Files.exists(directory)) {
+            return;
+        }
+        try {
+            blocks = BackendBlocks.parse(Files.readString(directory.resolve(BLOCKS_FILE)));
+            stored = ProxyConfig.parseFrom(Files.readAllBytes(directory.resolve(CONFIG_FILE)));
+            desired = stored;
+        } catch (IOException | NumberFormatException e) {
+            LOG.warn("proxy: failed to read the last configuration, waiting for a manager: {}", e.toString());
+        }
+        wake();
+    }
+
+    /** Sets the source of this node's addresses on the LAN, whose IPv6 neighbours are LAN clients. */
+    public void setLanAddresses(Supplier<List<InetAddress>> addresses) {
+        lanAddresses = addresses;
+        wakes.offer(true);
+    }
+
+    /** Applies a configuration in the background. */
+    public synchronized void update(ProxyConfig config) {
+        ProxyConfig next = config.getSettings().getEnabled() ? config : OFF;
+        if (!closed && !next.equals(desired)) {
+            desired = next;
+            wake();
+        }
+    }
+
+    /** Stops HAProxy in the background, and deletes its files. */
+    public void turnOff() {
+        update(OFF);
+    }
+
+    /** Stops HAProxy and waits for that, because the host shuts down or Skep is being removed. */
+    public void shutDown() throws InterruptedException {
+        synchronized (this) {
+            turnOff();
+            closed = true;
+        }
+        Thread running = thread;
+        if (running != null && !running.join(STOP_TIMEOUT)) {
+            running.interrupt();
+            process.stop();
+        }
+    }
+
+    private void wake() {
+        wakes.offer(true);
+        if (thread == null) {
+            thread = Thread.ofVirtual().name("proxy").start(this::supervise);
+        }
+    }
+
+    private void supervise() {
+        try {
+            while (true) {
+                wakes.clear();
+                ProxyConfig config = desired;
+                if (!reconcile(config)) {
+                    var _ = wakes.poll(RETRY.toMillis(), TimeUnit.MILLISECONDS);
+                } else if (!config.equals(OFF)) {
+                    awaitChange();
+                } else if (retire()) {
+                    return;
+                }
+            }
+        } catch (InterruptedException _) {
+            LOG.debug("proxy: supervisor stopped");
+        }
+    }
+
+    /** Ends the thread, unless the proxy has been turned on again. */
+    private synchronized boolean retire() {
+        if (desired.equals(OFF)) {
+            thread = null;
+        }
+        return thread == null;
+    }
+
+    private void awaitChange() throws InterruptedException {
+        long end = System.nanoTime() + FULL_CHECK.toNanos();
+        while (wakes.poll(PROCESS_CHECK.toMillis(), TimeUnit.MILLISECONDS) == null && System.nanoTime() - end < 0) {
+            if (process.pid().isEmpty()) {
+                LOG.warn("proxy: HAProxy has exited, restarting it");
+                return;
+            }
+        }
+    }
+
+    /** Returns false if the attempt must be repeated. */
+    private boolean reconcile(ProxyConfig config) throws InterruptedException {
+        try {
+            if (config.equals(OFF)) {
+                remove();
+                return true;
+            }
+            report(run(config));
+            return process.pid().isPresent();
+        } catch (IOException | RuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            report(List.of(ProxyConditions.failed(e, directory)));
+            return false;
+        }
+    }
+
+    private void report(List<NodeCondition> problems) {
+        conditions.replace(NodeCondition.Type.PROXY, problems);
+    }
+
+    private void remove() throws IOException, InterruptedException {
+        process.stop();
+        stored = OFF;
+        AtomicFiles.deleteTree(directory);
+        mesh.accept(Map.of());
+        report(List.of());
+        LOG.info("proxy: stopped");
+    }
+
+    private List<NodeCondition> run(ProxyConfig config) throws IOException, InterruptedException {
+        if (!ports(config).equals(ports(stored))) {
+            process.stop();
+        }
+        Map<String, ProxyBackend> backends = blocks.assign(config.getRoutesList().stream()
+                .filter(route -> !route.getDashboard())
+                .collect(Collectors.toMap(ProxyRoute::getServiceId, ProxyRoute::getPort, (first, _) -> first)));
+        store(config);
+        mesh.accept(backends);
+        Optional<String> binary = SearchPath.find(program);
+        if (binary.isEmpty()) {
+            // A running process would keep serving routes that are gone.
+            process.stop();
+            return List.of(ProxyConditions.notInstalled());
+        }
+        List<NodeCondition> problems = new ArrayList<>();
+        if (process.pid().isEmpty()) {
+            problems.addAll(ProxyConditions.portsInUse(ports(config)));
+        }
+        if (problems.isEmpty()) {
+            ProxyHost host = ProxyHost.read(LanClients.subnets(lanClients, lanAddresses.get()));
+            haproxy.apply(binary.get(), ProxyRenderer.render(config, backends, host))
+                    .forEach((certificate, reason) -> problems.add(ProxyConditions.rejected(certificate, reason)));
+        }
+        return problems;
+    }
+
+    private static List<Integer> ports(ProxyConfig config) {
+        return List.of(config.getSettings().getHttpPort(), config.getSettings().getHttpsPort());
+    }
+
+    private void store(ProxyConfig config) throws IOException {
+        if (!config.equals(stored)) {
+            PrivateFiles.createDirectory(directory);
+            AtomicFiles.write(directory.resolve(BLOCKS_FILE), blocks.format().getBytes(StandardCharsets.UTF_8));
+            PrivateFiles.write(directory.resolve(CONFIG_FILE), config.toByteArray(), PrivateFiles.Readers.OWNER);
+            stored = config;
+        }
+    }
+
+    /** Stops supervising. HAProxy keeps running, unless it has been turned off. */
+    @Override
+    public void close() {
+        Thread running;
+        synchronized (this) {
+            closed = true;
+            running = thread;
+        }
+        if (running == null) {
+            return;
+        }
+        if (!desired.equals(OFF)) {
+            running.interrupt();
+        }
+        try {
+            var _ = running.join(STOP_TIMEOUT);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -209,6 +209,7 @@ public final class StackDeployer {
             resources.add(port.replaceFirst(".*:([0-9]+):.*", "port $1"));
         }
         Collections.addAll(resources, spec.text("Labels", "io.skep.addresses").split(",", -1));
+        Collections.addAll(resources, spec.text("Labels", "io.skep.proxy.host").split("[,\\s]+", -1));
         for (JsonView mount : spec.list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
             if (!mount.flag("ReadOnly")) {
                 resources.add(mount.text("Source"));

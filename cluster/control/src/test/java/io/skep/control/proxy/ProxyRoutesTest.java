@@ -1,0 +1,328 @@
+package io.skep.control.proxy;
+
+import static io.skep.control.ControlFixtures.START;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestLeader;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.explain.ProxyStatus;
+import io.skep.control.explain.StatusFinding;
+import io.skep.control.model.Lookups;
+import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Network;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateProxy;
+import io.skep.wire.UpdateServiceRequest;
+import io.skep.wire.UpdateStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the commands that create and change routes. */
+final class ProxyRoutesTest {
+    private final TestLeader leader = new TestLeader(ControlFixtures.world(), ControlFixtures.ids(1));
+
+    /** Null for an administrator. */
+    private @Nullable ApiCaller caller;
+
+    @BeforeEach
+    void createIngress() {
+        Network.Builder ingress = ControlFixtures.network("ingress");
+        ingress.getSpecBuilder().setIngress(true);
+        leader.change(transaction -> transaction.put(Kind.NETWORK, ingress.build()));
+    }
+
+    @Test
+    void labelsBecomeRoutesInMatchingOrder() {
+        up();
+        deploy(spec("shop_web", "Shop.Home, shop.example.org shop.nothome"));
+        deploy(spec("shop_api", "shop.home", "path=/api/", "access=public"));
+        deploy(spec("shop_admin", "shop.example.org", "path=/admin", "access=lan"));
+
+        assertThat(routes())
+                .containsExactly(
+                        "shop.example.org/admin shop_admin lan",
+                        "shop.example.org shop_web",
+                        "shop.home/api shop_api",
+                        "shop.home shop_web lan",
+                        "shop.nothome shop_web");
+    }
+
+    @Test
+    void tasksJoinTheIngressNetworkWithoutAPublishedPort() {
+        up();
+        deploy(spec("shop_web", "shop.home"));
+        leader.change(transaction -> transaction.put(
+                Kind.TASK, ControlFixtures.task("t", service("shop_web"), 1).build()));
+
+        Task task = Lookups.require(leader.state(), Kind.TASK, "t");
+        assertThat(task.getNetworks(0).getNetwork().getSpec().getIngress()).isTrue();
+        assertThat(task.getEndpoint().getPortsList()).isEmpty();
+        deploy(spec("shop_web", "store.home", "path=/a"));
+        assertThat(TaskFreshness.isDirty(service("shop_web"), task, null)).isFalse();
+        deploy(spec("shop_web", "store.home", "port=81"));
+        assertThat(TaskFreshness.isDirty(service("shop_web"), task, null)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "host=",
+                "host=shop",
+                "host=a.home\nbind :81",
+                "host=a.home#",
+                "host=*.home",
+                "host=a..home",
+                "host=-a.home",
+                "host=a.home:443",
+                "host=192.0.2.1",
+                "host=bücher.home",
+                "host=${A}.home",
+                "path=api",
+                "path=/a b",
+                "path=/a\n",
+                "path=/a/../b",
+                "path=//",
+                "path=/%2f",
+                "port=0",
+                "port=65536",
+                "port=http",
+                "access=all",
+                "acess=lan"
+            })
+    void anInvalidLabelIsRejectedOnlyWhileTheProxyIsOn(String label) {
+        deploy(spec("shop_old", "old.home", label));
+        up();
+        deploy(spec("shop_old", "old.home", label));
+
+        String key = "label io.skep.proxy." + label.substring(0, label.indexOf('='));
+        assertThatThrownBy(() -> deploy(spec("shop_new", "new.home", label))).hasMessageContaining(key);
+        assertThat(routes()).isEmpty();
+        assertThat(findings()).singleElement().asString().contains(key);
+    }
+
+    @Test
+    void thePortIsOptionalWithOnePublishedPort() {
+        up();
+        ServiceSpec.Builder spec = spec("shop_web", "shop.home");
+        spec.getAnnotationsBuilder().removeLabels("io.skep.proxy.port");
+        assertThatThrownBy(() -> deploy(spec)).hasMessageContaining("publishes no TCP port");
+        deploy(publishing(spec, 3000));
+        assertThat(service("shop_web").getSpec().getTask().getProxyPort()).isEqualTo(3000);
+        assertThat(service("shop_web").getSpec().getTask().getProxyNeedsSkep()).isFalse();
+        assertThatThrownBy(() -> deploy(publishing(spec, 22))).hasMessageContaining("several TCP ports");
+
+        deploy(publishing(spec("shop_web", "shop.home"), 22));
+        assertThat(service("shop_web").getSpec().getTask().getProxyNeedsSkep()).isTrue();
+    }
+
+    @Test
+    void anotherProxyMayPublishThePortsWhileThisOneIsOff() {
+        ServiceSpec.Builder traefik = publishing(ControlFixtures.spec("traefik", 1), 443);
+        deploy(traefik);
+        assertThatThrownBy(this::up).hasMessageContaining("port 443 is already in use by service traefik");
+        deploy(ControlFixtures.spec("traefik", 1));
+        up();
+        assertThatThrownBy(() -> deploy(traefik)).hasMessageContaining("in use by the HTTPS proxy");
+        down();
+        deploy(traefik);
+    }
+
+    @Test
+    void storedLabelsStartWithTheProxyAndSurviveItsStop() {
+        ServiceSpec.Builder spec = spec("shop_web", "shop.home");
+        deploy(spec);
+        assertThat(service("shop_web").getSpec()).isEqualTo(spec.build());
+        up();
+        ServiceSpec active = service("shop_web").getSpec();
+        down();
+        deploy(spec);
+        assertThat(routes()).isEmpty();
+        assertThat(service("shop_web").getSpec()).isEqualTo(active);
+        up();
+        assertThat(routes()).containsExactly("shop.home shop_web lan");
+    }
+
+    @Test
+    void anOperatorsStoredLabelWaitsForAcceptance() {
+        becomeOperator("name:other");
+        deploy(spec("shop_web", "bank.example.org"));
+        up();
+        deploy(spec("shop_web", "bank.example.org", "port=81"));
+        rollBack("shop_web");
+        caller = null;
+        deploy(spec("shop_web", "bank.example.org"));
+        assertThat(routes()).isEmpty();
+        assertThat(findings()).singleElement().asString().contains("requested bank.example.org");
+
+        up("shop_web");
+        assertThat(routes()).containsExactly("bank.example.org shop_web");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "shop.example.org, shop.example.org, true",
+        "*.Example.org, a.b.example.org, true",
+        "*.example.org, myexample.org, false",
+        "shop, shop.home, true",
+        "shop, shop.example.org, false",
+        "*.apps, shop.apps.home, true",
+        "*, shop.home, true",
+        "*, shop.example.org, false"
+    })
+    void anOperatorNeedsAGrant(String grant, String host, boolean allowed) {
+        up();
+        becomeOperator("name:" + grant);
+        if (allowed) {
+            deploy(spec("shop_web", host));
+        } else {
+            assertThatThrownBy(() -> deploy(spec("shop_web", host))).hasMessageEndingWith("--allow name:" + host);
+        }
+        assertThat(routes()).hasSize(allowed ? 1 : 0);
+    }
+
+    @Test
+    void anOperatorCannotTakeAnotherStacksName() {
+        up();
+        deploy(spec("shop_web", "blog.home", "path=/a"));
+        deploy(spec("shop_web", "shop.home"));
+        deploy(spec("blog_web", "blog.home"));
+        deploy(publishing(ControlFixtures.spec("nas", 1), 8080));
+        becomeOperator("name:*");
+
+        String denial = "belongs to a service outside your operator scope";
+        assertThatThrownBy(() -> deploy(spec("shop_x", "blog.home", "path=/x"))).hasMessageContaining(denial);
+        assertThatThrownBy(() -> deploy(spec("shop_x", "nas.home"))).hasMessageContaining(denial);
+        assertThatThrownBy(() -> rollBack("shop_web")).hasMessageContaining(denial);
+    }
+
+    @Test
+    void aConflictIsRejectedOrAfterAnAutomaticRollbackReported() {
+        up();
+        deploy(spec("shop_a", "a.home"));
+        assertThatThrownBy(() -> deploy(spec("shop_b", "A.home", "path=/")))
+                .hasMessageStartingWith("https://a.home is already in use by service shop_a");
+        deploy(spec("shop_a", "b.home"));
+        leader.advance(Duration.ofSeconds(1));
+        deploy(spec("shop_b", "a.home"));
+        assertThatThrownBy(() -> rollBack("shop_a")).hasMessageContaining("in use by service shop_b");
+
+        Service.Builder rolledBack = service("shop_a").toBuilder();
+        rolledBack.setSpec(rolledBack.getPreviousSpec()).clearPreviousSpec();
+        rolledBack.getUpdateStatusBuilder().setState(UpdateStatus.UpdateState.ROLLBACK_STARTED);
+        leader.change(transaction -> transaction.put(Kind.SERVICE, rolledBack.build()));
+        assertThat(routes()).containsExactly("a.home shop_b lan");
+        assertThat(findings()).containsExactly("https://a.home is already in use by service shop_b");
+    }
+
+    @Test
+    void theDashboardSharesItsNameWithNoService() {
+        up();
+        leader.change(transaction -> ProxyCommands.setDashboard(transaction, "skep.home", false));
+        assertThatThrownBy(() -> deploy(spec("shop_web", "skep.home", "path=/shop")))
+                .hasMessageContaining("in use by the dashboard");
+    }
+
+    private static ServiceSpec.Builder spec(String name, String hosts, String... labels) {
+        ServiceSpec.Builder spec = ControlFixtures.spec(name, 1);
+        spec.getAnnotationsBuilder()
+                .putLabels(CallerPermissions.STACK_LABEL, name.substring(0, name.indexOf('_')))
+                .putLabels(ProxyLabels.HOST, hosts)
+                .putLabels("io.skep.proxy.port", "80");
+        for (String label : labels) {
+            String[] parts = label.split("=", 2);
+            spec.getAnnotationsBuilder().putLabels("io.skep.proxy." + parts[0], parts[1]);
+        }
+        return spec;
+    }
+
+    private static ServiceSpec.Builder publishing(ServiceSpec.Builder spec, int port) {
+        spec.getEndpointBuilder().addPortsBuilder().setPublishedPort(port).setTargetPort(port);
+        return spec;
+    }
+
+    private void up(String... accepted) {
+        leader.run(Command.newBuilder()
+                .setUpdateProxy(UpdateProxy.newBuilder()
+                        .setEnabled(true)
+                        .setLanDomain("home")
+                        .addAllAccept(List.of(accepted))));
+    }
+
+    private void down() {
+        leader.run(Command.newBuilder().setUpdateProxy(UpdateProxy.getDefaultInstance()));
+    }
+
+    private void becomeOperator(String grant) {
+        Cluster.Builder cluster = Lookups.requireCluster(leader.state()).toBuilder();
+        cluster.getAccessBuilder()
+                .setEnabled(true)
+                .addRulesBuilder()
+                .setSubject("anna")
+                .setRole(AccessRule.Role.OPERATOR)
+                .addStacks("shop")
+                .addAllowed(grant);
+        leader.change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
+        caller = ApiCaller.newBuilder().setName("anna").build();
+    }
+
+    private Command.Builder command() {
+        return caller == null ? Command.newBuilder() : Command.newBuilder().setCaller(caller);
+    }
+
+    private void deploy(ServiceSpec.Builder spec) {
+        Service current = leader.state().services().byName(spec.getAnnotations().getName());
+        leader.run(
+                current == null
+                        ? command()
+                                .setCreateService(
+                                        CreateServiceRequest.newBuilder().setSpec(spec))
+                        : command().setUpdateService(update(current).setSpec(spec)));
+    }
+
+    private void rollBack(String name) {
+        leader.run(
+                command().setUpdateService(update(service(name)).setRollback(UpdateServiceRequest.Rollback.PREVIOUS)));
+    }
+
+    private static UpdateServiceRequest.Builder update(Service service) {
+        return UpdateServiceRequest.newBuilder()
+                .setServiceId(service.getId())
+                .setServiceVersion(service.getMeta().getVersion());
+    }
+
+    private Service service(String name) {
+        return Objects.requireNonNull(leader.state().services().byName(name));
+    }
+
+    private List<String> routes() {
+        return RouteTable.of(leader.state()).routes().stream()
+                .map(route -> route.getHost() + route.getPath() + " " + route.getServiceName()
+                        + (route.getLanOnly() ? " lan" : ""))
+                .toList();
+    }
+
+    private List<String> findings() {
+        return new ProxyStatus(leader.state(), leader.state(), START)
+                .findings().stream()
+                        .filter(finding -> finding.category() == StatusFinding.Category.PROXY)
+                        .map(StatusFinding::message)
+                        .toList();
+    }
+}

@@ -36,6 +36,7 @@
     <module>runtime/builder</module>
     <module>server/task</module>
     <module>server/config</module>
+    <module>server/acme</module>
     <module>server/registry</module>
     <module>server/backup</module>
     <module>server/proxy</module>
@@ -65,11 +66,13 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <acme4j.version>4.0.0</acme4j.version>
     <aircompressor.version>3.4</aircompressor.version>
     <assertj.version>3.27.7</assertj.version>
     <avaje-jsonb.version>3.11</avaje-jsonb.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <dnsjava.version>3.6.3</dnsjava.version>
     <errorprone.version>2.52.0</errorprone.version>
     <grpc.version>1.83.0</grpc.version>
     <jmh.version>1.37</jmh.version>
@@ -155,6 +158,28 @@
         <groupId>io.skep</groupId>
         <artifactId>manager</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>acme</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.shredzone.acme4j</groupId>
+        <artifactId>acme4j-client</artifactId>
+        <version>${acme4j.version}</version>
+        <!-- The module certs brings a newer Bouncy Castle. -->
+        <exclusions>
+          <exclusion>
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dnsjava</groupId>
+        <artifactId>dnsjava</artifactId>
+        <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
         <groupId>io.skep</groupId>

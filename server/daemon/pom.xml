@@ -24,6 +24,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>acme</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>http</artifactId>
     </dependency>
     <dependency>

@@ -1,5 +1,6 @@
 package io.skep.daemon;
 
+import io.skep.acme.CertificateRunner;
 import io.skep.agent.HostDescription;
 import io.skep.api.ApiServer;
 import io.skep.api.NodeCallHandler;
@@ -192,6 +193,11 @@ final class Daemon {
         BackupScheduler backups = register(
                 "backup scheduler", new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())));
         schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
+        CertificateRunner proxyCertificates = register("proxy certificates", new CertificateRunner());
+        schedule(
+                CertificateRunner.PERIOD,
+                () -> proxyCertificates.check(
+                        node.cluster(), () -> node.status().nodeId()));
         if (configuration.metrics().isPresent()) {
             Configuration.Metrics metrics = configuration.metrics().get();
             serveMetrics(

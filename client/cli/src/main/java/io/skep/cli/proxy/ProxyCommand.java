@@ -25,7 +25,10 @@ public final class ProxyCommand implements Runnable {
         return new CommandLine(new ProxyCommand())
                 .addSubcommand(new ProxyUpCommand(terminal))
                 .addSubcommand(new ProxyDownCommand(terminal))
-                .addSubcommand(new ProxyStatusCommand(terminal));
+                .addSubcommand(new ProxyStatusCommand(terminal))
+                .addSubcommand(new ProxyCaCommand(terminal))
+                .addSubcommand(AcmeCommand.commandLine(terminal))
+                .addSubcommand(new ProxyRetryCommand(terminal));
     }
 
     @Override

@@ -2,18 +2,37 @@ package io.skep.control.certificate;
 
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
+import io.skep.wire.ProxyCertificate;
+import io.skep.wire.ProxyIssuers;
 import io.skep.wire.ServedCertificate;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
-/** Selects the certificates that nodes serve. */
+/** Selects the certificates that nodes serve. Each lists the routes' names, whatever else it is valid for. */
 public final class ServedCertificates {
     private ServedCertificates() {}
 
     public static List<ServedCertificate> of(ClusterState state, RouteTable routes) {
-        return List.of();
+        CertificateSources sources = new CertificateSources(state, routes);
+        Map<String, ServedCertificate.Builder> served = new TreeMap<>();
+        for (String host : routes.hosts()) {
+            sources.served(host)
+                    .ifPresent(record -> served.computeIfAbsent(record.getId(), _ -> withoutNames(record))
+                            .addNames(host));
+        }
+        return served.values().stream().map(ServedCertificate.Builder::build).toList();
+    }
+
+    private static ServedCertificate.Builder withoutNames(ProxyCertificate record) {
+        return ServedCertificate.newBuilder()
+                .setId(record.getId().replace('*', '_'))
+                .setChainPemBytes(record.getIssued().getChain())
+                .setKeyPemBytes(record.getIssued().getKey());
     }
 
     public static String acmeThumbprint(ClusterState state) {
-        return "";
+        ProxyIssuers issuers = CertificateSources.issuers(state);
+        return issuers.hasAcme() ? issuers.getAccount().getThumbprint() : "";
     }
 }

@@ -1,12 +1,32 @@
 package io.skep.control.explain;
 
+import io.skep.common.HumanDuration;
+import io.skep.common.Times;
+import io.skep.control.certificate.CertificateNeed;
+import io.skep.control.certificate.CertificateSecrets;
+import io.skep.control.certificate.CertificateSources;
+import io.skep.control.certificate.OrderBackoff;
 import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
+import io.skep.wire.CertificateAttempt;
+import io.skep.wire.CertificateFailure;
+import io.skep.wire.CertificateSource;
+import io.skep.wire.ProxyCertificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 
-/** Describes the certificates of the proxy's names. */
+/** Describes the certificates of the proxy's names. It names no secret, as the caller may not see it. */
 public final class CertificateFindings {
+    /** Skep cannot renew a user's own certificate. */
+    private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
+
+    private static final Hint ROTATE =
+            new Hint("put a valid chain and its key into the secret", "skep secret rotate SECRET FILE");
+
     /**
      * The certificate of one name.
      *
@@ -15,9 +35,95 @@ public final class CertificateFindings {
      */
     public record Report(String summary, String problem, List<Hint> hints) {}
 
-    public CertificateFindings(ClusterState state, Instant now) {}
+    private record Cause(String text, String fix) {}
+
+    private final CertificateSources sources;
+    private final Instant now;
+
+    public CertificateFindings(ClusterState state, Instant now) {
+        this.sources = new CertificateSources(state, RouteTable.of(state));
+        this.now = now;
+    }
 
     public Report of(String host) {
-        return new Report("none", "", List.of());
+        CertificateNeed need = sources.need(host);
+        ProxyCertificate record = sources.record(need.name());
+        CertificateAttempt attempt = need.attempt(record);
+        Optional<String> served = sources.served(host).map(this::summary);
+        if (need.source().getType() == CertificateSource.Type.NONE) {
+            return new Report(
+                    served.orElse("none"),
+                    (served.isPresent() ? "its certificate will not be renewed" : "it has no certificate")
+                            + ": the name is outside the LAN domain, and ACME is off",
+                    List.of(
+                            new Hint("get certificates from Let's Encrypt", "skep proxy acme set"),
+                            new Hint(
+                                    "or supply your own chain and key",
+                                    "docker secret create --label " + CertificateSecrets.LABEL + "=" + host
+                                            + " SECRET FILE")));
+        }
+        if (attempt.hasFailure()) {
+            return failure(host, served.orElse("failed"), need, attempt);
+        }
+        boolean own = need.source().getType() == CertificateSource.Type.SECRET;
+        if (need.isMetBy(record)
+                && Times.of(record.getIssued().getNotAfter()).isBefore(own ? now.plus(EXPIRY_WARNING) : now)) {
+            return new Report(summary(record), "its certificate " + expiry(record), own ? List.of(ROTATE) : List.of());
+        }
+        return new Report(served.orElse(attempt.hasOrder() ? "ordered" : "pending"), "", List.of());
+    }
+
+    private Report failure(String host, String summary, CertificateNeed need, CertificateAttempt attempt) {
+        CertificateFailure failure = attempt.getFailure();
+        Cause cause = cause(host, failure.getReason());
+        String problem = "failed to get a certificate: " + cause.text() + " (" + failure.getDetail() + ")";
+        if (failure.getReason() == CertificateFailure.Reason.INVALID_SECRET) {
+            return new Report(summary, problem, List.of(ROTATE));
+        }
+        Instant next = OrderBackoff.notBefore(need, attempt, now);
+        String command = failure.getReason() == CertificateFailure.Reason.RATE_LIMIT ? "" : "skep proxy retry " + host;
+        return new Report(
+                summary,
+                problem + (next.isAfter(now) ? "; next attempt in " + distance(next) : "; retrying"),
+                List.of(new Hint(cause.fix(), command)));
+    }
+
+    private static Cause cause(String host, CertificateFailure.Reason reason) {
+        return switch (reason) {
+            case WRONG_DNS_RECORD ->
+                new Cause(
+                        "wrong DNS record",
+                        "point the public A and AAAA records of " + host
+                                + " at the proxy, or at a router that forwards port 80 to it");
+            case PORT_UNREACHABLE ->
+                new Cause(
+                        "port 80 unreachable",
+                        "forward port 80 to the proxy, and check that " + host + " resolves to your public address");
+            case RATE_LIMIT -> new Cause("rate limit of the CA", "wait; a wildcard certificate needs fewer orders");
+            case DNS_CHALLENGE -> new Cause("DNS challenge failed", "check the DNS provider's settings and secret");
+            case CA_UNAVAILABLE ->
+                new Cause("CA unavailable", "check that the managers can reach and trust the ACME directory");
+            case REJECTED -> new Cause("rejected by the CA", "check the name, its CAA records and the ACME settings");
+            case INVALID_SECRET -> new Cause("invalid secret", ROTATE.text());
+            case INTERNAL, UNRECOGNIZED -> new Cause("internal error", "check the leader's log");
+        };
+    }
+
+    private String summary(ProxyCertificate record) {
+        String issuer = switch (record.getIssuedBy().getType()) {
+            case PRIVATE_CA -> "private CA";
+            case ACME -> "ACME";
+            default -> "secret";
+        };
+        return issuer + (record.getId().startsWith("*") ? " wildcard, " : ", ") + expiry(record);
+    }
+
+    private String expiry(ProxyCertificate record) {
+        Instant end = Times.of(record.getIssued().getNotAfter());
+        return end.isAfter(now) ? "expires in " + distance(end) : "expired " + distance(end) + " ago";
+    }
+
+    private String distance(Instant time) {
+        return HumanDuration.format(Duration.between(now, time).abs()).toLowerCase(Locale.ROOT);
     }
 }

@@ -2,6 +2,7 @@ package io.skep.backup.run;
 
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupStatus.Step;
+import io.skep.common.LeaderJob;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.common.Times;
@@ -30,14 +31,19 @@ public final class BackupScheduler implements AutoCloseable {
     private final ResticDirectories directories;
     private final NodeConditions conditions;
     private final InstantSource clock;
-    private volatile @Nullable Thread running;
-    private volatile Instant notBefore = Instant.MIN;
+    private final LeaderJob job;
     private volatile Instant lastAttempt;
 
     public BackupScheduler(ResticDirectories directories, NodeConditions conditions, InstantSource clock) {
         this.directories = directories;
         this.conditions = conditions;
         this.clock = clock;
+        this.job = new LeaderJob(
+                "backup",
+                AFTER_INTERRUPTION,
+                clock,
+                e -> LOG.warn(
+                        "backup: interrupted, retrying: {}", e.getMessage(), e instanceof CommandException ? null : e));
         this.lastAttempt = clock.instant();
     }
 
@@ -55,14 +61,13 @@ public final class BackupScheduler implements AutoCloseable {
         Instant now = clock.instant();
         BackupStatus status = new BackupStatus(leader.localState(), now);
         conditions.replace(NodeCondition.Type.BACKUP, status.conditions());
-        Thread thread = running;
         Instant next = status.nextRun();
-        if (next == null || (thread != null && thread.isAlive()) || now.isBefore(notBefore)) {
+        if (next == null) {
             return;
         }
         boolean complete = !now.isBefore(next);
         if (complete || Duration.between(lastAttempt, now).abs().compareTo(RETRY) >= 0) {
-            running = Thread.ofPlatform().daemon().name("backup").start(() -> run(leader, complete));
+            job.start(() -> run(leader, complete));
         }
     }
 
@@ -88,9 +93,6 @@ public final class BackupScheduler implements AutoCloseable {
             }
         } catch (InterruptedException _) {
             LOG.info("backup: stopped, because this node is no longer the leader");
-        } catch (RuntimeException e) {
-            LOG.warn("backup: interrupted, retrying: {}", e.getMessage(), e instanceof CommandException ? null : e);
-            notBefore = clock.instant().plus(AFTER_INTERRUPTION);
         } finally {
             lastAttempt = clock.instant();
         }
@@ -99,9 +101,6 @@ public final class BackupScheduler implements AutoCloseable {
     /** Interrupts the current run. A volume's backup continues on its node. */
     @Override
     public void close() {
-        Thread thread = running;
-        if (thread != null) {
-            thread.interrupt();
-        }
+        job.cancel();
     }
 }

@@ -1,0 +1,66 @@
+package io.skep.control.certificate;
+
+import io.skep.store.ClusterState;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.Secret;
+import io.skep.wire.Service;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The secrets that hold users' own certificates, by the names in their label.
+ *
+ * <p>Any operator can put any name in that label, so a secret only applies to services that its author could change
+ * anyway. Scopes match labels: a stack's secret applies to that stack, and another to services that have all its
+ * labels.
+ */
+public final class CertificateSecrets {
+    public static final String LABEL = "io.skep.proxy.certificate";
+
+    private static final String STACK_LABEL = "com.docker.stack.namespace";
+
+    private final ClusterState state;
+    private final Map<String, List<Secret>> byName = new TreeMap<>();
+
+    CertificateSecrets(ClusterState state) {
+        this.state = state;
+        for (Secret secret : state.secrets().values()) {
+            String names = secret.getSpec().getAnnotations().getLabelsMap().get(LABEL);
+            if (names != null && !secret.getVersionInfo().getSuperseded()) {
+                for (String name : names.toLowerCase(Locale.ROOT).split("[,\\s]+", -1)) {
+                    byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(secret);
+                }
+            }
+        }
+    }
+
+    /** Returns the last written secret that lists a name and applies to all these routes. */
+    Optional<Secret> find(String name, List<ProxyRoute> routes) {
+        return byName.getOrDefault(name, List.of()).stream()
+                .filter(secret -> routes.stream().allMatch(route -> appliesTo(secret, route)))
+                .max(Comparator.comparingLong(
+                                (Secret secret) -> secret.getMeta().getVersion().getIndex())
+                        .thenComparing(Secret::getId));
+    }
+
+    private boolean appliesTo(Secret secret, ProxyRoute route) {
+        Service service = state.services().get(route.getServiceId());
+        Map<String, String> labels =
+                service == null ? Map.of() : service.getSpec().getAnnotations().getLabelsMap();
+        return labels.entrySet().containsAll(scope(secret).entrySet());
+    }
+
+    /** Returns the labels that a service must have. */
+    static Map<String, String> scope(Secret secret) {
+        Map<String, String> labels =
+                new TreeMap<>(secret.getSpec().getAnnotations().getLabelsMap());
+        labels.remove(LABEL);
+        String stack = labels.getOrDefault(STACK_LABEL, "");
+        return stack.isEmpty() ? labels : Map.of(STACK_LABEL, stack);
+    }
+}

@@ -1,0 +1,111 @@
+package io.skep.control.certificate;
+
+import io.skep.common.Digests;
+import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.wire.AcmeSettings;
+import io.skep.wire.CertificateSource;
+import io.skep.wire.CertificateSource.Type;
+import io.skep.wire.Cluster;
+import io.skep.wire.PrivateCa;
+import io.skep.wire.ProxyCertificate;
+import io.skep.wire.ProxyIssuers;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.Secret;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Chooses the source of each name's certificate: a secret, else the private CA for a LAN name, else ACME. */
+public final class CertificateSources {
+    private final ClusterState state;
+    private final RouteTable routes;
+    private final CertificateSecrets secrets;
+    private final String rootDigest;
+    private final String acmeConfiguration;
+
+    public CertificateSources(ClusterState state, RouteTable routes) {
+        this.state = state;
+        this.routes = routes;
+        this.secrets = new CertificateSecrets(state);
+        this.rootDigest = privateCa(state)
+                .map(authority -> Digests.of(authority.getCertificate().toByteArray()))
+                .orElse("");
+        this.acmeConfiguration = Digests.of(issuers(state).getAcme().toByteArray())
+                + dnsSecret(state).map(Secret::getId).orElse("");
+    }
+
+    public static ProxyIssuers issuers(ClusterState state) {
+        Cluster cluster = state.cluster();
+        return cluster == null ? ProxyIssuers.getDefaultInstance() : cluster.getProxyIssuers();
+    }
+
+    /** Returns the CA of the current LAN domain. */
+    public static Optional<PrivateCa> privateCa(ClusterState state) {
+        String domain = RouteTable.settings(state).getLanDomain();
+        return issuers(state).getPrivateCasList().stream()
+                .filter(authority -> authority.getDomain().equals(domain))
+                .findFirst();
+    }
+
+    /** Returns the current version of the DNS provider's credentials. */
+    public static Optional<Secret> dnsSecret(ClusterState state) {
+        String name = issuers(state).getAcme().getDnsSecret();
+        return name.isEmpty()
+                ? Optional.empty()
+                : Optional.ofNullable(state.secrets().byName(name));
+    }
+
+    public CertificateNeed need(String host) {
+        String wildcard = CertificateNames.wildcardOf(host);
+        List<ProxyRoute> ofHost = routes.routesOf(host);
+        for (String name : List.of(host, wildcard)) {
+            Secret secret = secrets.find(name, ofHost).orElse(null);
+            if (secret != null) {
+                // A wildcard's record is shared with other stacks.
+                return local(CertificateSecrets.scope(secret).isEmpty() ? name : host, Type.SECRET, secret.getId());
+            }
+        }
+        AcmeSettings acme = issuers(state).getAcme();
+        boolean underWildcard = acme.getWildcardsList().contains(wildcard);
+        if (routes.isLanName(host) && !underWildcard) {
+            return local(host, Type.PRIVATE_CA, rootDigest);
+        }
+        if (!issuers(state).hasAcme()) {
+            return local(host, Type.NONE, "");
+        }
+        boolean dns = !acme.getDnsProvider().isEmpty()
+                && (underWildcard
+                        || acme.getWildcardsList().contains("*." + host)
+                        || ofHost.stream().allMatch(ProxyRoute::getLanOnly));
+        return new CertificateNeed(
+                underWildcard ? wildcard : host,
+                source(Type.ACME, AcmeSettingsRules.directory(acme)),
+                dns,
+                acmeConfiguration + dns);
+    }
+
+    private static CertificateNeed local(String name, Type type, String id) {
+        return new CertificateNeed(name, source(type, id), false, type.name());
+    }
+
+    private static CertificateSource source(Type type, String id) {
+        return CertificateSource.newBuilder().setType(type).setId(id).build();
+    }
+
+    /** Returns the stored record, or a new one. */
+    public ProxyCertificate record(String name) {
+        ProxyCertificate stored = state.proxyCertificates().get(name);
+        return stored != null
+                ? stored
+                : ProxyCertificate.newBuilder().setId(name).build();
+    }
+
+    /** Returns the record that is served for a name. A former certificate stays until its replacement exists. */
+    public Optional<ProxyCertificate> served(String host) {
+        return Stream.of(need(host).name(), host, CertificateNames.wildcardOf(host))
+                .map(this::record)
+                .filter(ProxyCertificate::hasIssued)
+                .findFirst();
+    }
+}

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "up",
         description = "Start the proxy on all Skep nodes, or change its settings. Omitted options keep their values.",
-        footer = "skep proxy up --lan-subnet 10.8.0.0/24",
+        footer = "skep proxy up --lan-subnet 203.0.113.0/24",
         mixinStandardHelpOptions = true)
 final class ProxyUpCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -42,7 +42,7 @@ final class ProxyUpCommand implements Callable<Integer> {
     @Option(
             names = "--lan-subnet",
             paramLabel = "CIDR",
-            description = "Further subnet of LAN clients, such as a VPN; repeatable, or \"\" for none")
+            description = "Public subnet whose clients count as LAN clients; repeatable, or \"\" for none")
     private List<String> lanSubnets = new ArrayList<>();
 
     @Option(

@@ -6,6 +6,7 @@ import io.skep.common.Capabilities;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.HostOptionSupport;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -119,6 +120,7 @@ final class ServicePolicy {
 
     private static final int OPEN_PORTS_FROM = 1024;
     private static final Set<Integer> CLUSTER_PORTS = Set.of(2375, 2376, 2377, 4789, 7946);
+    private static final int DASHBOARD_PORT = 2378;
 
     private final ClusterState state;
     private final CallerPermissions rights;
@@ -367,7 +369,9 @@ final class ServicePolicy {
 
     private @Nullable String port(PortConfig port) {
         int number = port.getPublishedPort();
-        boolean open = number == 0 || (number >= OPEN_PORTS_FROM && !CLUSTER_PORTS.contains(number));
+        boolean dashboard =
+                number == DASHBOARD_PORT && RouteTable.settings(state).getEnabled();
+        boolean open = number == 0 || (number >= OPEN_PORTS_FROM && !CLUSTER_PORTS.contains(number) && !dashboard);
         return open || PortGrant.allows(rights, port)
                 ? null
                 : "it publishes port " + number + ", which is reserved for the hosts (use another port, "

@@ -149,7 +149,11 @@ public final class ClusterConditions {
                         return VolumeRecords.mounts(visible, service).stream()
                                 .anyMatch(mount -> condition.getSubject().equals(VOLUME_SUBJECT + mount.name()));
                     }
+                    if (condition.getType().equals(NodeCondition.Type.PROXY.id())) {
+                        return service.getSpec().hasProxy();
+                    }
                     if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())
+                            || condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
                             || condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())) {
                         return false;
                     }

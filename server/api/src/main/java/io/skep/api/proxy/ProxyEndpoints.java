@@ -6,6 +6,7 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.status.StatusEndpoints;
+import io.skep.common.NodeCondition;
 import io.skep.control.explain.CertificateFindings;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
@@ -24,6 +25,7 @@ import io.skep.wire.ProxySettings;
 import io.skep.wire.UpdateProxy;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -31,6 +33,8 @@ import java.util.stream.Stream;
 /** {@code /skep/proxy}: the HTTPS proxy's settings and routes. A Skep extension. The status needs no quorum. */
 public final class ProxyEndpoints {
     private static final String PATH = "/skep/proxy";
+    private static final Set<String> CONDITIONS =
+            Set.of(NodeCondition.Type.PROXY.id(), NodeCondition.Type.DASHBOARD.id());
 
     private final ClusterProvider asCaller;
     private final ClusterProvider unfiltered;
@@ -116,7 +120,7 @@ public final class ProxyEndpoints {
 
     private static Stream<StatusFinding> conditions(Node node) {
         return node.getDescription().getConditionsList().stream()
-                .filter(condition -> condition.getType().equals("proxy"))
+                .filter(condition -> CONDITIONS.contains(condition.getType()))
                 .map(condition -> ClusterStatus.finding(Subject.of(node), condition));
     }
 

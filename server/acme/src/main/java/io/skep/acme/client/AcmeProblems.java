@@ -18,7 +18,9 @@ final class AcmeProblems {
     }
 
     static CertificateFailure.Builder ofValidation(Problem problem, boolean dns) {
-        Reason reason = switch (type(problem)) {
+        // Some CAs report a failed lookup as a connection error.
+        String type = problem.toString().contains("could not resolve") ? "dns" : type(problem);
+        Reason reason = switch (type) {
             case "connection" -> dns ? Reason.DNS_CHALLENGE : Reason.PORT_UNREACHABLE;
             // A wrong response comes from another web server.
             case "dns", "unauthorized", "incorrectResponse", "tls" ->

@@ -423,6 +423,7 @@ public final class SimulatedCluster {
                         gossip.check();
                     }
                     new AddressSimulation(verdict, random("address")).run();
+                    new OrderSimulation(verdict, random("orders")).run();
                     return;
                 }
             } else {

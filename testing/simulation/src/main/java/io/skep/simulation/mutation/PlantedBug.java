@@ -392,6 +392,24 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "if (message.type() == MessageType.ANNOUNCE && outranked) { release(); standBy(nowMillis); }",
                     "if (message.type() == MessageType.ANNOUNCE) {}"),
             new PlantedBug(
+                    "an order is abandoned when the CA's response is lost",
+                    "one certificate per renewal",
+                    "control/OrderBackoff",
+                    "if (failure.getOrderInvalid()) {",
+                    "if (true) {"),
+            new PlantedBug(
+                    "a former leader overwrites its successor's order",
+                    "one certificate per renewal",
+                    "control/ProxyCertificateCommands",
+                    "return stored.getMeta().getVersion().equals(record.getMeta().getVersion());",
+                    "return true;"),
+            new PlantedBug(
+                    "new ACME settings allow any number of failed validations",
+                    "CA rate limits",
+                    "control/OrderBackoff",
+                    "attempt.getInvalidOrdersCount() >= INVALID_ORDERS_PER_HOUR",
+                    "false"),
+            new PlantedBug(
                     "an idle leader keeps running steps",
                     "no livelock",
                     "control/ControlLoop",

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds the proxy's configuration once per change, for all sessions of a manager. Thread-safe. */
 final class ProxyConfigs {
     private static final List<Kind<?>> SOURCES =
-            List.of(Kind.CLUSTER, Kind.NODE, Kind.SERVICE, Kind.SECRET, Kind.PROXY_CERTIFICATE, Kind.DASHBOARD_LOGIN);
+            List.of(Kind.CLUSTER, Kind.NODE, Kind.SERVICE, Kind.SECRET, Kind.PROXY_CERTIFICATE);
 
     /** The tables that the configuration was built from. They are immutable, and compared by identity. */
     private List<?> tables = List.of();

@@ -61,6 +61,11 @@ public final class CallerPermissions {
 
     public static CallerPermissions of(Access access, ApiCaller caller) {
         String who = caller.getName().isEmpty() ? "an anonymous client" : caller.getName();
+        // A dashboard login has the role of its invitation, even with access control disabled.
+        if (!caller.getLoginId().isEmpty()) {
+            AccessRule rule = caller.getLoginRule();
+            return new CallerPermissions(who, rule.getRole() == Role.ADMIN, false, List.of(rule));
+        }
         boolean revoked = !caller.getFingerprint().isEmpty()
                 && access.getRevokedList().stream()
                         .anyMatch(certificate -> certificate.getFingerprint().equals(caller.getFingerprint()));

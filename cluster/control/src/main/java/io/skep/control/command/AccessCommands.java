@@ -91,7 +91,7 @@ final class AccessCommands {
         return rule.toBuilder().clearAllowed().build();
     }
 
-    private static void check(AccessRule rule) {
+    static void check(AccessRule rule) {
         List<String> scopes = Stream.of(rule.getStacksList(), rule.getLabelsList(), rule.getNodesList())
                 .flatMap(List::stream)
                 .toList();
@@ -119,7 +119,7 @@ final class AccessCommands {
         }
     }
 
-    private static String validated(String grant) {
+    static String validated(String grant) {
         try {
             return Grants.validated(grant);
         } catch (IllegalArgumentException e) {

@@ -1,5 +1,7 @@
 package io.skep.control.command;
 
+import io.skep.wire.ApiCaller;
+import io.skep.control.login.DashboardLogins;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -16,6 +18,10 @@ public final class CommandAuthorizer {
      * @throws CommandException NOT_FOUND if the object is hidden from the caller, otherwise PERMISSION_DENIED
      */
     public static void require(ClusterState state, Command command) {
+        ApiCaller caller = command.getCaller();
+        if (!caller.getLoginId().isEmpty() && !DashboardLogins.isCurrent(state, caller)) {
+            throw new CommandException(Code.PERMISSION_DENIED, "access denied: the login of " + caller.getName() + " was revoked; ask for a new invitation");
+        }
         CommandPolicy.Denial refusal = CommandPolicy.denial(state, command);
         if (refusal != null) {
             throw new CommandException(refusal.hidden() ? Code.NOT_FOUND : Code.PERMISSION_DENIED, refusal.text());

@@ -3,7 +3,6 @@ package io.skep.control.command;
 import io.skep.control.balance.BalanceCommands;
 import io.skep.control.certificate.ProxyCertificateCommands;
 import io.skep.control.cluster.NodeLiveness;
-import io.skep.control.login.DashboardLoginCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;

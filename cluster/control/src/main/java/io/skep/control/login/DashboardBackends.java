@@ -1,5 +1,9 @@
 package io.skep.control.login;
 
+import io.skep.wire.Cluster;
+import io.skep.wire.DashboardKeys;
+import io.skep.wire.DashboardLogin;
+import org.jspecify.annotations.Nullable;
 import io.skep.store.ClusterState;
 import io.skep.wire.DashboardBackend;
 import io.skep.wire.Node;
@@ -7,10 +11,25 @@ import io.skep.wire.NodeRole;
 
 /** Describes how a node's proxy reaches the managers' dashboards. */
 public final class DashboardBackends {
+    /** The port on which managers accept the proxies' connections. */
+    public static final int PORT = 2378;
+
     private DashboardBackends() {}
 
+    /** Returns the keys, or null while the dashboard is disabled. */
+    public static @Nullable DashboardKeys keys(ClusterState state) {
+        Cluster cluster = state.cluster();
+        return cluster != null && cluster.hasDashboardKeys() ? cluster.getDashboardKeys() : null;
+    }
+
     public static DashboardBackend of(ClusterState state) {
-        DashboardBackend.Builder backend = DashboardBackend.newBuilder();
+        DashboardKeys keys = keys(state);
+        if (keys == null) {
+            return DashboardBackend.getDefaultInstance();
+        }
+        DashboardBackend.Builder backend = DashboardBackend.newBuilder().setPort(PORT)
+            .setServerCertificatePem(keys.getServerCertificatePem())
+            .setClientIdentityPem(keys.getClientCertificatePem() + keys.getClientKeyPem());
         for (Node node : state.nodes().values()) {
             if (node.getRole() == NodeRole.MANAGER
                     && !node.getStatus().getAddr().isEmpty()) {

@@ -74,6 +74,11 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.nayuki</groupId>
+      <artifactId>qrcodegen</artifactId>
+      <version>1.8.0</version>
+    </dependency>
     <!-- Every module has these two in test scope, which would exclude them at run time. -->
     <dependency>
       <groupId>org.tinylog</groupId>

@@ -10,12 +10,16 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>dashboard</artifactId>
-  <description>The web dashboard: static files and a loopback proxy for the Docker API.</description>
+  <description>The web dashboard: static files and a proxy for the Docker API, on loopback or on the managers.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
       <artifactId>common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>certs</artifactId>
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>

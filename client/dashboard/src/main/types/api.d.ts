@@ -222,6 +222,30 @@ declare namespace Api {
     Copies: number;
   }
 
+  interface ProxyRoute {
+    URL: string;
+    Host: string;
+    Path: string;
+    Access: 'lan' | 'public';
+    Dashboard: boolean;
+    ServiceID: string;
+    Service: string;
+    Certificate: string;
+    CertificateProblem: string;
+  }
+
+  interface Proxy {
+    Enabled: boolean;
+    Routes: ProxyRoute[];
+  }
+
+  interface Invitation {
+    Challenge: string;
+    ID: string;
+    User: string;
+    Role: string;
+  }
+
   interface Registry {
     Enabled: boolean;
     Port: number;

@@ -30,7 +30,7 @@ final class GlobalOptions {
     static void addToGroups(CommandLine skep) {
         skep.addMixin("daemon", new DaemonClient());
         for (CommandLine group : skep.getSubcommands().values()) {
-            if (group.getSubcommands().values().stream().anyMatch(GlobalOptions::connects)) {
+            if (!connects(group) && group.getSubcommands().values().stream().anyMatch(GlobalOptions::connects)) {
                 group.addMixin("daemon", new DaemonClient());
             }
         }

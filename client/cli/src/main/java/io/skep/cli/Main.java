@@ -124,7 +124,7 @@ public final class Main implements Runnable {
         all.put("stack", () -> StackCommand.commandLine(terminal));
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
         all.put("why", () -> new CommandLine(new WhyCommand(terminal)));
-        all.put("dashboard", () -> new CommandLine(new DashboardCommand(terminal, System.in)));
+        all.put("dashboard", () -> DashboardCommand.commandLine(terminal, System.in));
         all.put("up", () -> ofScript("Start a local multi-node cluster on this host.", "sudo skep up"));
         all.put("down", () -> ofScript("Remove the local cluster and all its data.", "sudo skep down"));
         return all;

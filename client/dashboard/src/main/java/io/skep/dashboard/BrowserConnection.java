@@ -23,6 +23,8 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.ApiExchange;
+import io.skep.http.ApiStatusException;
+import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -55,9 +57,7 @@ final class BrowserConnection implements Runnable {
     private static final String DATA_POLICY = "default-src 'none'; frame-ancestors 'none'; sandbox";
 
     private final Socket browser;
-    private final BrowserAuthenticator guard;
-    private final EngineConnectionPool engine;
-    private final ComposeHandler compose;
+    private final BrowserPolicy guard;
     private final BlockingQueue<Optional<FullHttpRequest>> requests = new ArrayBlockingQueue<>(8);
     private final EmbeddedChannel answers = new EmbeddedChannel(new HttpResponseEncoder());
     private final TerminalWebSocket frames;
@@ -65,11 +65,9 @@ final class BrowserConnection implements Runnable {
     private boolean gone;
     private volatile boolean answering;
 
-    BrowserConnection(Socket browser, BrowserAuthenticator guard, EngineConnectionPool engine, ComposeHandler compose) {
+    BrowserConnection(Socket browser, BrowserPolicy guard) {
         this.browser = browser;
         this.guard = guard;
-        this.engine = engine;
-        this.compose = compose;
         this.frames = new TerminalWebSocket(browser);
     }
 
@@ -99,8 +97,10 @@ final class BrowserConnection implements Runnable {
 
     /** Reads HTTP requests, and WebSocket frames after an upgrade request. */
     private void read() {
-        EmbeddedChannel decoder =
-                new EmbeddedChannel(new HttpRequestDecoder(), new HttpObjectAggregator(BODY_BYTES_MAX, true));
+        EmbeddedChannel decoder = new EmbeddedChannel(
+                new HttpRequestDecoder(),
+                new AnonymousBodyLimit(guard),
+                new HttpObjectAggregator(BODY_BYTES_MAX, true));
         try {
             byte[] buffer = new byte[1 << 14];
             boolean http = true;
@@ -117,7 +117,7 @@ final class BrowserConnection implements Runnable {
                     requests.put(Optional.of(request));
                 }
                 if (decoder.readOutbound() != null) {
-                    // The decoder writes a response of its own only if the body is too large.
+                    // The handlers write a response of their own only if the body is too large.
                     break;
                 }
             }
@@ -177,11 +177,11 @@ final class BrowserConnection implements Runnable {
             return false;
         }
         switch (guard.authenticate(request)) {
-            case BrowserAuthenticator.Denied(int status, String text) -> {
-                send(text(status, text));
+            case BrowserPolicy.Denied(int status, String text) -> {
+                deny(status, text);
                 return false;
             }
-            case BrowserAuthenticator.Session(String directory, String cookie) -> {
+            case BrowserPolicy.Session(String directory, String cookie) -> {
                 // Not an HTTP redirect, which would omit the SameSite cookie if another site opened the login URL.
                 FullHttpResponse page = text(
                         200,
@@ -192,20 +192,39 @@ final class BrowserConnection implements Runnable {
                         .set(HttpHeaderNames.SET_COOKIE, cookie);
                 send(page);
             }
-            case BrowserAuthenticator.File(String asked) -> {
+            case BrowserPolicy.Login(String json, String cookie) -> {
+                FullHttpResponse response = page(200, "application/json", json.getBytes(StandardCharsets.UTF_8));
+                if (!cookie.isEmpty()) {
+                    response.headers().set(HttpHeaderNames.SET_COOKIE, cookie);
+                }
+                send(response);
+            }
+            case BrowserPolicy.File(String asked) -> {
                 String name = asked.isEmpty() ? "index.html" : asked;
                 byte[] file = StaticFiles.find(name);
                 send(file == null ? text(404, "") : page(200, StaticFiles.type(name), file));
             }
-            case BrowserAuthenticator.Compose(String operation) -> send(compose(operation, request));
-            case BrowserAuthenticator.Api(String uri) -> {
-                return proxy(request, uri);
+            case BrowserPolicy.Compose(String operation, EngineConnection.Dialer dialer) ->
+                send(compose(new ComposeHandler(dialer), operation, request));
+            case BrowserPolicy.Api(String uri, EngineConnectionPool engine) -> {
+                return proxy(request, uri, engine);
             }
         }
         return true;
     }
 
-    private FullHttpResponse compose(String operation, FullHttpRequest request) {
+    /** Sends the last response of this connection. */
+    private void deny(int status, String text) throws IOException {
+        FullHttpResponse response = text(status, text);
+        response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+        if (status == 401) {
+            // Tells the page to log in, unlike a registry's 401 that the daemon passes on.
+            response.headers().set(HttpHeaderNames.WWW_AUTHENTICATE, "Passkey");
+        }
+        send(response);
+    }
+
+    private static FullHttpResponse compose(ComposeHandler compose, String operation, FullHttpRequest request) {
         FullHttpResponse response;
         try {
             response = ComposeHandler.OPERATIONS.contains(operation)
@@ -251,7 +270,7 @@ final class BrowserConnection implements Runnable {
         }
     }
 
-    private boolean proxy(FullHttpRequest request, String uri) throws IOException {
+    private boolean proxy(FullHttpRequest request, String uri, EngineConnectionPool engine) throws IOException {
         boolean socket = request.headers().contains(HttpHeaderNames.UPGRADE);
         if (socket && !TerminalWebSocket.isTerminalUpgrade(request, uri)) {
             send(text(400, ""));
@@ -269,6 +288,9 @@ final class BrowserConnection implements Runnable {
                 return true;
             }
             return proxy(answer);
+        } catch (ApiStatusException e) {
+            deny(e.status(), String.valueOf(e.getMessage()));
+            return false;
         } catch (ApiExchange.UnreachableException e) {
             send(text(502, String.valueOf(e.getMessage())));
             return !socket;

@@ -5,12 +5,6 @@ import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The dashboard's HTTP server on loopback, which serves static files, proxies the Docker API and deploys Compose files
@@ -21,28 +15,21 @@ import org.slf4j.LoggerFactory;
  */
 public final class DashboardServer implements AutoCloseable {
     private static final int CONNECTIONS_MAX = 64;
-    private static final Logger LOG = LoggerFactory.getLogger(DashboardServer.class);
 
-    private final ServerSocket listener;
+    private final BrowserListener listener;
     private final BrowserAuthenticator guard;
     private final EngineConnectionPool engine;
-    private final ComposeHandler compose;
-    private final Semaphore permits = new Semaphore(CONNECTIONS_MAX);
-    private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
 
-    private DashboardServer(ServerSocket listener, EngineConnection.Dialer dialer) {
-        this.listener = listener;
-        this.guard = new BrowserAuthenticator(listener.getLocalPort());
+    private DashboardServer(ServerSocket socket, EngineConnection.Dialer dialer) {
         this.engine = new EngineConnectionPool(dialer);
-        this.compose = new ComposeHandler(dialer);
+        this.guard = new BrowserAuthenticator(socket.getLocalPort(), engine);
+        this.listener = BrowserListener.start(socket, guard, CONNECTIONS_MAX);
     }
 
     /** Listens on a loopback port; 0 selects a free one. */
     public static DashboardServer start(int port, EngineConnection.Dialer dialer) throws IOException {
         ServerSocket listener = new ServerSocket(port, CONNECTIONS_MAX, InetAddress.ofLiteral("127.0.0.1"));
-        DashboardServer server = new DashboardServer(listener, dialer);
-        Thread.ofPlatform().name("dashboard").daemon().start(server::accept);
-        return server;
+        return new DashboardServer(listener, dialer);
     }
 
     /** Opens daemon connections in advance, to speed up the first page load. */
@@ -52,39 +39,12 @@ public final class DashboardServer implements AutoCloseable {
 
     /** Returns a one-time login URL for the first browser that opens it, and invalidates the previous one. */
     public String newLoginUrl() {
-        return "http://127.0.0.1:" + listener.getLocalPort() + guard.newLoginPath();
-    }
-
-    private void accept() {
-        try {
-            while (true) {
-                permits.acquire();
-                Socket browser = listener.accept();
-                browser.setTcpNoDelay(true);
-                connections.add(browser);
-                BrowserConnection visit = new BrowserConnection(browser, guard, engine, compose);
-                Thread.ofVirtual().name("dashboard-visit").start(() -> {
-                    try {
-                        visit.run();
-                    } finally {
-                        connections.remove(browser);
-                        permits.release();
-                    }
-                });
-            }
-        } catch (IOException e) {
-            LOG.debug("dashboard: stopped accepting connections: {}", e.getMessage());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        return "http://127.0.0.1:" + listener.port() + guard.newLoginPath();
     }
 
     @Override
     public void close() throws IOException {
-        listener.close();
         engine.close();
-        for (Socket visitor : connections) {
-            visitor.close();
-        }
+        listener.close();
     }
 }

@@ -36,6 +36,17 @@ final class EngineConnectionPool implements AutoCloseable {
         this.dialer = dialer;
     }
 
+    /** Returns a pool that keeps no idle connection, and so needs no closing. */
+    static EngineConnectionPool withoutReuse(EngineConnection.Dialer dialer) {
+        EngineConnectionPool pool = new EngineConnectionPool(dialer);
+        pool.close();
+        return pool;
+    }
+
+    EngineConnection.Dialer dialer() {
+        return dialer;
+    }
+
     /**
      * Sends a request and reads the head of its response.
      *

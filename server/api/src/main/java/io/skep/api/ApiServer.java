@@ -49,6 +49,7 @@ import io.skep.registry.RegistryReplicator;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
 import io.skep.wire.Registry;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -173,6 +174,16 @@ public final class ApiServer implements AutoCloseable {
         };
         listeners.add(channel);
         return channel.localAddress() == null ? new DomainSocketAddress("inherited") : channel.localAddress();
+    }
+
+    /**
+     * Listens on a socket for the dashboard's process, whose connections have only the permissions of their sessions.
+     */
+    public Closeable listenForDashboard(Path path) throws IOException {
+        Channel channel = bind(path, RequestAuthenticator::markDashboard);
+        listeners.add(channel);
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
+        return () -> channel.close().awaitUninterruptibly();
     }
 
     public Timings timings() {

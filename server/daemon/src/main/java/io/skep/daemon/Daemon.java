@@ -204,6 +204,9 @@ final class Daemon {
                     metrics.address(),
                     new MetricSources(info, node, engine, server, this::apiCertificates, metrics.containers()));
         }
+        DashboardProcess dashboard =
+                register("dashboard", new DashboardProcess(server, configuration.execRoot(), conditions));
+        schedule(DashboardProcess.PERIOD, () -> dashboard.check(node.cluster()));
         listeners.open(server);
         HeapTrimmer heap = HeapTrimmer.ofThisProcess();
         schedule(HeapTrimmer.PERIOD, () -> {

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 final class ProxyRenderer {
     private static final String TEMPLATE = template();
     private static final Pattern THUMBPRINT = Pattern.compile("[A-Za-z0-9_-]+");
+    private static final Pattern IP_ADDRESS = Pattern.compile("[0-9a-fA-F.:]+");
     private static final int HTTPS_PORT_DEFAULT = 443;
 
     private ProxyRenderer() {}
@@ -100,7 +101,19 @@ final class ProxyRenderer {
 
     /** Returns the server lines for the managers' dashboards, and adds the files that they name. */
     private static String dashboard(DashboardBackend backend, Map<String, String> files) {
-        return "";
+        if (backend.getManagersCount() == 0) {
+            return "";
+        }
+        files.put("dashboard-server.crt", backend.getServerCertificatePem());
+        files.put("dashboard-client.crt", backend.getClientIdentityPem());
+        return backend.getManagersList().stream()
+                .map(DashboardBackend.Manager::getAddress)
+                .filter(IP_ADDRESS.asMatchPredicate())
+                .distinct()
+                .map(address -> "  server manager-" + address + " " + address + ":" + backend.getPort()
+                        + " ssl verify required ca-file dashboard-server.crt crt dashboard-client.crt"
+                        + " check inter 5s fall 2 rise 1 on-marked-down shutdown-sessions\n")
+                .collect(Collectors.joining());
     }
 
     private static String template() {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -16,11 +17,15 @@ import picocli.CommandLine.Option;
         name = "dashboard",
         description = {
             "Serve the web dashboard on localhost until you press Ctrl-C.",
-            "The dashboard uses the same connection and permissions as the docker CLI."
+            "The dashboard uses the same connection and permissions as the docker CLI.",
+            "The subcommands manage the dashboard that the managers serve at a lasting address."
         },
         footer = "skep dashboard --port 8080",
         mixinStandardHelpOptions = true)
 public final class DashboardCommand implements Callable<Integer> {
+    static final String PATH = "/skep/dashboard";
+    static final String LOGINS = PATH + "/logins";
+
     private static final int PORT_MAX = 65535;
 
     private final CommandContext terminal;
@@ -36,9 +41,18 @@ public final class DashboardCommand implements Callable<Integer> {
             description = "Port to listen on, on localhost only (default: any free port)")
     private int port;
 
-    public DashboardCommand(CommandContext terminal, InputStream keyboard) {
+    private DashboardCommand(CommandContext terminal, InputStream keyboard) {
         this.terminal = terminal;
         this.keyboard = keyboard;
+    }
+
+    public static CommandLine commandLine(CommandContext terminal, InputStream keyboard) {
+        return new CommandLine(new DashboardCommand(terminal, keyboard))
+                .addSubcommand(new DashboardUpCommand(terminal))
+                .addSubcommand(new DashboardDownCommand(terminal))
+                .addSubcommand(new DashboardInviteCommand(terminal))
+                .addSubcommand(new DashboardListCommand(terminal))
+                .addSubcommand(new DashboardRevokeCommand(terminal));
     }
 
     @Override

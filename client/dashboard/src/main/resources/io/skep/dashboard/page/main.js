@@ -35,6 +35,7 @@ const VIEWS = new Map([
   ['job', { section: 'jobs', load: () => import('./views/job.js') }],
   ['volumes', { section: 'volumes', load: () => import('./views/volumes.js') }],
   ['volume', { section: 'volumes', load: () => import('./views/volume.js') }],
+  ['https', { section: 'https', load: () => import('./views/https.js') }],
   ['registry', { section: 'registry', load: () => import('./views/registry.js') }],
   ['resources', { section: 'resources', load: () => import('./views/resources.js') }],
   ['events', { section: 'events', load: () => import('./views/events.js') }],

@@ -1,31 +1,29 @@
 package io.skep.control.command;
 
-import io.skep.wire.Cluster;
+import com.google.protobuf.ByteString;
+import io.skep.common.Times;
+import io.skep.control.login.DashboardLogins;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.Lookups;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.proxy.RouteTable;
-import com.google.protobuf.ByteString;
-import io.skep.control.model.CommandException;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
-import io.skep.control.model.CommandResults;
-import io.skep.control.login.DashboardBackends;
-import io.skep.wire.DashboardKeys;
 import io.skep.wire.DashboardLogin;
-import io.skep.control.login.DashboardLogins;
+import io.skep.wire.DashboardToken;
+import io.skep.wire.UpdateDashboardLogins;
 import java.time.Duration;
 import java.time.Instant;
-import io.skep.store.Kind;
 import java.util.List;
-import io.skep.control.model.Lookups;
 import java.util.regex.Pattern;
-import io.skep.common.Times;
-import io.skep.store.Transaction;
-import io.skep.wire.UpdateDashboardLogins;
-import io.skep.control.model.CommandException.Code;
-import io.skep.wire.DashboardToken;
 
 /**
- * Handles the dashboard's address, invitations, passkeys and sessions. A cluster has at most {@value #LOGINS_MAX} logins. Each
- * has at most {@value #SESSIONS_MAX} sessions; a further one ends the oldest.
+ * Handles the dashboard's address, invitations, passkeys and sessions. A cluster has at most {@value #LOGINS_MAX}
+ * logins. Each has at most {@value #SESSIONS_MAX} sessions; a further one ends the oldest.
  */
 final class DashboardLoginCommands {
     private static final int LOGINS_MAX = 256;
@@ -51,7 +49,7 @@ final class DashboardLoginCommands {
             case LOG_OUT -> commands.logOut(change.getLogOut());
             case REVOKE -> commands.revoke(change.getRevoke());
             case ENABLE -> commands.enable(change.getEnable());
-case DISABLE -> commands.disable();
+            case DISABLE -> commands.disable();
             case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.empty();
@@ -60,28 +58,38 @@ case DISABLE -> commands.disable();
     private void invite(UpdateDashboardLogins.Invite invite) {
         DashboardLogin login = invite.getLogin();
         if (!USER.matcher(login.getUser()).matches()) {
-            throw new CommandException(Code.INVALID_ARGUMENT, "invalid user name: expected 1 to 64 letters, digits and the characters ._@-,"
-                + " starting with a letter or digit");
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "invalid user name: expected 1 to 64 letters, digits and the characters ._@-,"
+                            + " starting with a letter or digit");
         }
         AccessCommands.check(DashboardLogins.caller(login).getLoginRule());
-        List<String> allowed = login.getAllowedList().stream().map(AccessCommands::validated).toList();
+        List<String> allowed =
+                login.getAllowedList().stream().map(AccessCommands::validated).toList();
         checkLifetime("invitation", invite.getLifetime().getSeconds(), INVITATION_LIFETIME_MAX);
         checkLifetime("session", login.getSessionLifetime().getSeconds(), SESSION_LIFETIME_MAX);
         if (DashboardLogins.usable(transaction.state(), now).count() >= LOGINS_MAX) {
-            throw new CommandException(Code.INVALID_ARGUMENT, "limit of " + LOGINS_MAX + " dashboard logins reached; remove some with \"skep dashboard revoke\"");
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "limit of " + LOGINS_MAX + " dashboard logins reached; remove some with \"skep dashboard revoke\"");
         }
         for (DashboardLogin other : transaction.state().dashboardLogins().values()) {
             if (other.hasInvitation() && !DashboardLogins.isValid(other.getInvitation(), now)) {
                 transaction.remove(Kind.DASHBOARD_LOGIN, other.getId());
             }
         }
-        put(login.toBuilder().clearAllowed().addAllAllowed(allowed)
-                .setInvitation(token(login.getInvitation().getHash(), invite.getLifetime().getSeconds())));
+        put(login.toBuilder()
+                .clearAllowed()
+                .addAllAllowed(allowed)
+                .setInvitation(token(
+                        login.getInvitation().getHash(), invite.getLifetime().getSeconds())));
     }
 
     private static void checkLifetime(String what, long seconds, Duration max) {
         if (seconds < 1 || seconds > max.toSeconds()) {
-            throw new CommandException(Code.INVALID_ARGUMENT, "invalid " + what + " lifetime: expected 1 second to " + max.toDays() + " days");
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "invalid " + what + " lifetime: expected 1 second to " + max.toDays() + " days");
         }
     }
 
@@ -99,51 +107,66 @@ case DISABLE -> commands.disable();
         // Passkeys that are synchronized between devices always report zero.
         int known = login.getPasskey().getSignCount();
         if (known != 0 && Integer.compareUnsigned(logIn.getSignCount(), known) <= 0) {
-            throw new CommandException(Code.PERMISSION_DENIED, "the passkey's signature counter did not increase, so it may have been copied;"
-                + " ask an administrator to revoke it");
+            throw new CommandException(
+                    Code.PERMISSION_DENIED,
+                    "the passkey's signature counter did not increase, so it may have been copied;"
+                            + " ask an administrator to revoke it");
         }
-        put(withSession(login, logIn.getSessionHash()).setPasskey(login.getPasskey().toBuilder().setSignCount(logIn.getSignCount())));
+        put(withSession(login, logIn.getSessionHash())
+                .setPasskey(login.getPasskey().toBuilder().setSignCount(logIn.getSignCount())));
     }
 
     private DashboardLogin.Builder withSession(DashboardLogin login, ByteString hash) {
         List<DashboardToken> sessions = DashboardLogins.sessions(login, now);
-        return login.toBuilder().clearSessions()
+        return login.toBuilder()
+                .clearSessions()
                 .addAllSessions(sessions.subList(Math.max(0, sessions.size() - SESSIONS_MAX + 1), sessions.size()))
                 .addSessions(token(hash, login.getSessionLifetime().getSeconds()))
                 .setLastLoginAt(Times.of(now));
     }
 
     private DashboardToken token(ByteString hash, long lifetimeSeconds) {
-        return DashboardToken.newBuilder().setHash(hash).setExpiresAt(Times.of(now.plusSeconds(lifetimeSeconds))).build();
+        return DashboardToken.newBuilder()
+                .setHash(hash)
+                .setExpiresAt(Times.of(now.plusSeconds(lifetimeSeconds)))
+                .build();
     }
 
     private void logOut(ByteString hash) {
         DashboardLogins.bySession(transaction.state(), hash, now).ifPresent(login -> {
-            List<DashboardToken> others = login.getSessionsList().stream().filter(session -> !session.getHash().equals(hash)).toList();
+            List<DashboardToken> others = login.getSessionsList().stream()
+                    .filter(session -> !session.getHash().equals(hash))
+                    .toList();
             put(login.toBuilder().clearSessions().addAllSessions(others));
         });
     }
 
     private void revoke(String name) {
         List<DashboardLogin> named = DashboardLogins.usable(transaction.state(), now)
-                .filter(login -> login.getUser().equals(name) || login.getId().equals(name)).toList();
+                .filter(login -> login.getUser().equals(name) || login.getId().equals(name))
+                .toList();
         if (named.isEmpty()) {
-            throw new CommandException(Code.NOT_FOUND, "no dashboard login found for " + name + "; list them with \"skep dashboard ls\"");
+            throw new CommandException(
+                    Code.NOT_FOUND, "no dashboard login found for " + name + "; list them with \"skep dashboard ls\"");
         }
         named.forEach(login -> transaction.remove(Kind.DASHBOARD_LOGIN, login.getId()));
     }
 
     private void enable(UpdateDashboardLogins.Enable enable) {
         if (!RouteTable.settings(transaction.state()).getEnabled()) {
-            throw new CommandException(Code.INVALID_ARGUMENT, "the dashboard needs the proxy; start it with \"skep proxy up\"");
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT, "the dashboard needs the proxy; start it with \"skep proxy up\"");
         }
         if (enable.getHost().isBlank()) {
-            throw new CommandException(Code.INVALID_ARGUMENT, "missing dashboard name: expected a DNS name such as skep.home");
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT, "missing dashboard name: expected a DNS name such as skep.home");
         }
         ProxyCommands.setDashboard(transaction, enable.getHost(), enable.getPublic());
         Cluster cluster = Lookups.requireCluster(transaction.state());
         if (!cluster.hasDashboardKeys()) {
-            transaction.put(Kind.CLUSTER, cluster.toBuilder().setDashboardKeys(enable.getKeys()).build());
+            transaction.put(
+                    Kind.CLUSTER,
+                    cluster.toBuilder().setDashboardKeys(enable.getKeys()).build());
         }
     }
 

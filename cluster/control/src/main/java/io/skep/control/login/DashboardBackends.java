@@ -1,13 +1,12 @@
 package io.skep.control.login;
 
-import io.skep.wire.Cluster;
-import io.skep.wire.DashboardKeys;
-import io.skep.wire.DashboardLogin;
-import org.jspecify.annotations.Nullable;
 import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
 import io.skep.wire.DashboardBackend;
+import io.skep.wire.DashboardKeys;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import org.jspecify.annotations.Nullable;
 
 /** Describes how a node's proxy reaches the managers' dashboards. */
 public final class DashboardBackends {
@@ -27,9 +26,10 @@ public final class DashboardBackends {
         if (keys == null) {
             return DashboardBackend.getDefaultInstance();
         }
-        DashboardBackend.Builder backend = DashboardBackend.newBuilder().setPort(PORT)
-            .setServerCertificatePem(keys.getServerCertificatePem())
-            .setClientIdentityPem(keys.getClientCertificatePem() + keys.getClientKeyPem());
+        DashboardBackend.Builder backend = DashboardBackend.newBuilder()
+                .setPort(PORT)
+                .setServerCertificatePem(keys.getServerCertificatePem())
+                .setClientIdentityPem(keys.getClientCertificatePem() + keys.getClientKeyPem());
         for (Node node : state.nodes().values()) {
             if (node.getRole() == NodeRole.MANAGER
                     && !node.getStatus().getAddr().isEmpty()) {

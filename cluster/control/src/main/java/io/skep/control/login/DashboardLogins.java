@@ -1,31 +1,36 @@
 package io.skep.control.login;
 
+import com.google.protobuf.ByteString;
+import io.skep.common.Times;
+import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
-import com.google.protobuf.ByteString;
-import io.skep.store.ClusterState;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.DashboardToken;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import io.skep.common.Times;
-import io.skep.wire.DashboardToken;
 
 /** Looks up the dashboard's invitations, logins and sessions. Expired ones stay stored until a later change. */
 public final class DashboardLogins {
-    public static final String INVALID_INVITATION = "this invitation has expired, or was used or revoked; ask an administrator for a new one";
-    public static final String UNKNOWN_PASSKEY = "this passkey is unknown or was revoked; ask an administrator for a new invitation";
+    public static final String INVALID_INVITATION =
+            "this invitation has expired, or was used or revoked; ask an administrator for a new one";
+    public static final String UNKNOWN_PASSKEY =
+            "this passkey is unknown or was revoked; ask an administrator for a new invitation";
 
     private DashboardLogins() {}
 
     /** Returns the logins that have a passkey or a valid invitation. */
     public static Stream<DashboardLogin> usable(ClusterState state, Instant now) {
-        return state.dashboardLogins().values().stream().filter(login -> login.hasPasskey() || isValid(login.getInvitation(), now));
+        return state.dashboardLogins().values().stream()
+                .filter(login -> login.hasPasskey() || isValid(login.getInvitation(), now));
     }
 
     public static Optional<DashboardLogin> byInvitation(ClusterState state, ByteString hash, Instant now) {
-        return usable(state, now).filter(login -> matches(login.getInvitation(), hash, now)).findFirst();
+        return usable(state, now)
+                .filter(login -> matches(login.getInvitation(), hash, now))
+                .findFirst();
     }
 
     public static Optional<DashboardLogin> bySession(ClusterState state, ByteString hash, Instant now) {
@@ -38,7 +43,9 @@ public final class DashboardLogins {
 
     /** Returns the sessions that have not expired, oldest first. */
     public static List<DashboardToken> sessions(DashboardLogin login, Instant now) {
-        return login.getSessionsList().stream().filter(session -> isValid(session, now)).toList();
+        return login.getSessionsList().stream()
+                .filter(session -> isValid(session, now))
+                .toList();
     }
 
     private static boolean matches(DashboardToken token, ByteString hash, Instant now) {
@@ -52,9 +59,14 @@ public final class DashboardLogins {
     /** Returns a login's identity. Its prefix distinguishes it from a certificate of the same name in the audit log. */
     public static ApiCaller caller(DashboardLogin login) {
         String name = "dashboard:" + login.getUser();
-        return ApiCaller.newBuilder().setName(name).setLoginId(login.getId())
-                .setLoginRule(AccessRule.newBuilder().setSubject(name).setRoleValue(login.getRole())
-                        .addAllStacks(login.getStacksList()).addAllAllowed(login.getAllowedList()))
+        return ApiCaller.newBuilder()
+                .setName(name)
+                .setLoginId(login.getId())
+                .setLoginRule(AccessRule.newBuilder()
+                        .setSubject(name)
+                        .setRoleValue(login.getRole())
+                        .addAllStacks(login.getStacksList())
+                        .addAllAllowed(login.getAllowedList()))
                 .build();
     }
 

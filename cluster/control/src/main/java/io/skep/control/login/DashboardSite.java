@@ -1,9 +1,9 @@
 package io.skep.control.login;
 
-import io.skep.store.ClusterState;
-import org.jspecify.annotations.Nullable;
-import io.skep.wire.ProxySettings;
 import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.wire.ProxySettings;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The address of the dashboard behind the proxy.
@@ -15,7 +15,8 @@ public record DashboardSite(String host, int port) {
     public static @Nullable DashboardSite of(ClusterState state) {
         ProxySettings settings = RouteTable.settings(state);
         return settings.getEnabled() && !settings.getDashboardHost().isEmpty()
-                ? new DashboardSite(settings.getDashboardHost(), settings.getHttpsPort()) : null;
+                ? new DashboardSite(settings.getDashboardHost(), settings.getHttpsPort())
+                : null;
     }
 
     /** Returns the origin, as browsers send it. */

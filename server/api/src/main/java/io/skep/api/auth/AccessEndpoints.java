@@ -8,16 +8,15 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
+import io.skep.api.json.RoleJson;
 import io.skep.control.access.CallerPermissions;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
-import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.RevokedCertificate;
 import io.skep.wire.UpdateAccess;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** {@code /skep/access}: manages access control rules and reads the audit log. A Skep extension. */
@@ -110,21 +109,12 @@ public final class AccessEndpoints {
     private static AccessRule rule(JsonIn in) {
         return AccessRule.newBuilder()
                 .setSubject(in.text("Subject"))
-                .setRole(role(in.text("Role")))
+                .setRole(RoleJson.read(in.text("Role")))
                 .addAllStacks(in.texts("Stacks"))
                 .addAllLabels(in.texts("Labels"))
                 .addAllNodes(in.texts("Nodes"))
                 .addAllAllowed(in.texts("Allowed"))
                 .build();
-    }
-
-    private static Role role(String text) {
-        return switch (text.toLowerCase(Locale.ROOT)) {
-            case "viewer" -> Role.VIEWER;
-            case "operator" -> Role.OPERATOR;
-            case "admin" -> Role.ADMIN;
-            default -> throw new ApiException(400, "invalid role \"" + text + "\": expected viewer, operator or admin");
-        };
     }
 
     private Reply check(Call call) {

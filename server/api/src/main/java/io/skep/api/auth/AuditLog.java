@@ -6,6 +6,7 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
+import io.skep.api.login.DashboardEndpoints;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonTree;
 import io.skep.manager.ClusterAccess;
@@ -46,7 +47,7 @@ public final class AuditLog {
     private static final int RULE_LENGTH_MAX = 32 << 10;
 
     /** The route that changes the rules. */
-    static final String ACCESS_CHANGE = "POST /skep/access";
+    private static final String ACCESS_CHANGE = "POST /skep/access";
 
     /** Routes that change nothing, regardless of their HTTP method and required permission. */
     private static final Set<String> READ_ONLY_ROUTES = Set.of(
@@ -86,6 +87,11 @@ public final class AuditLog {
         this.copy = copy;
     }
 
+    /** Returns whether a route changes who has access. */
+    static boolean changesAccess(String route) {
+        return route.equals(ACCESS_CHANGE) || (route.contains(" " + DashboardEndpoints.PATH) && isAudited(route));
+    }
+
     /** Returns whether a route is audited: it changes state, or accesses a container's processes or files. */
     static boolean isAudited(String route) {
         boolean reads = route.startsWith("GET ") || route.startsWith("HEAD ");
@@ -117,6 +123,13 @@ public final class AuditLog {
         if (route.equals(ACCESS_CHANGE)) {
             return bounded(accessChange(body), RULE_LENGTH_MAX);
         }
+        if (route.equals("POST " + DashboardEndpoints.PATH)) {
+            return bounded(body.text("Name")) + (body.flag("Public") ? " --public" : "");
+        }
+        if (route.equals("POST " + DashboardEndpoints.LOGINS)) {
+            String role = body.has("Role") ? body.text("Role") : "viewer";
+            return bounded("invite " + body.text("User") + " --role " + role + scopeOptions(body), RULE_LENGTH_MAX);
+        }
         if (route.equals("POST /skep/registry")) {
             return bounded(
                     body.has("Remove")
@@ -131,12 +144,7 @@ public final class AuditLog {
     private static String accessChange(JsonIn body) {
         if (body.has("Grant")) {
             JsonIn rule = body.object("Grant");
-            StringBuilder text = new StringBuilder("grant " + rule.text("Subject") + " " + rule.text("Role"));
-            rule.texts("Stacks").forEach(each -> text.append(" --stack ").append(each));
-            rule.texts("Labels").forEach(each -> text.append(" --label ").append(each));
-            rule.texts("Nodes").forEach(each -> text.append(" --node ").append(each));
-            rule.texts("Allowed").forEach(each -> text.append(" --allow ").append(each));
-            return text.toString();
+            return "grant " + rule.text("Subject") + " " + rule.text("Role") + scopeOptions(rule);
         }
         if (body.has("RevokeCertificate")) {
             JsonIn certificate = body.object("RevokeCertificate");
@@ -146,6 +154,15 @@ public final class AuditLog {
             return "revoke " + body.text("Revoke");
         }
         return body.has("Enabled") ? "enabled: " + body.flag("Enabled") : "";
+    }
+
+    private static String scopeOptions(JsonIn rule) {
+        StringBuilder text = new StringBuilder();
+        rule.texts("Stacks").forEach(each -> text.append(" --stack ").append(each));
+        rule.texts("Labels").forEach(each -> text.append(" --label ").append(each));
+        rule.texts("Nodes").forEach(each -> text.append(" --node ").append(each));
+        rule.texts("Allowed").forEach(each -> text.append(" --allow ").append(each));
+        return text.toString();
     }
 
     private static String name(ClusterState state, String route, String given) {

@@ -6,9 +6,12 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
+import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.login.BrowserSession;
+import io.skep.api.login.SessionEndpoints;
 import io.skep.certs.api.ClientIdentity;
 import io.skep.common.Timings;
 import io.skep.common.Timings.Operation;
@@ -29,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * Identifies the caller of each request, audits the request and passes it to the caller's router.
  *
  * <p>A caller on the daemon's unix socket is an administrator, because the file mode controls access. A caller on a
- * scoped socket is that socket's subject. All others are identified by their client certificate; without one they are
- * anonymous and have no permissions while access control is enabled.
+ * scoped socket is that socket's subject. On the dashboard's socket, it is the user of the connection's session. All
+ * others are identified by their client certificate; without one they are anonymous and have no permissions while
+ * access control is enabled.
  */
 public final class RequestAuthenticator {
     private static final AttributeKey<Boolean> LOCAL = AttributeKey.valueOf("skep-api-local");
@@ -44,10 +48,14 @@ public final class RequestAuthenticator {
     /** The permissions under which the latest request of a connection was authorized. */
     private static final AttributeKey<CallerPermissions> AUTHORIZED = AttributeKey.valueOf("skep-api-authorized");
 
+    private static final AttributeKey<Boolean> DASHBOARD = AttributeKey.valueOf("skep-api-dashboard");
+    private static final AttributeKey<BrowserSession> SESSION = AttributeKey.valueOf("skep-api-session");
+
     private static final int ROUTERS_MAX = 64;
 
     private final SwarmNode node;
     private final AuditLog audit;
+    private final SessionEndpoints sessions;
     private final Timings timings = new Timings();
     private final Router local;
     private final Router registry;
@@ -70,6 +78,7 @@ public final class RequestAuthenticator {
             SwarmNode node, AuditLog audit, Router local, Router registry, Function<ApiCaller, Router> routerFactory) {
         this.node = node;
         this.audit = audit;
+        this.sessions = new SessionEndpoints(new ClusterProvider(node), audit::add);
         this.local = local;
         this.registry = registry;
         this.routerFactory = routerFactory;
@@ -87,6 +96,11 @@ public final class RequestAuthenticator {
     /** Marks a connection as accepted on the scoped socket of a subject. */
     public static void markScoped(Channel channel, String subject) {
         channel.attr(CALLER).set(ApiCaller.newBuilder().setName(subject).build());
+    }
+
+    /** Marks a connection as accepted on the socket of the dashboard's process. */
+    public static void markDashboard(Channel channel) {
+        channel.attr(DASHBOARD).set(true);
     }
 
     /** Marks a connection as accepted on the registry port. */
@@ -127,21 +141,30 @@ public final class RequestAuthenticator {
         }
         String object = AuditLog.describeTarget(node.cluster(), match, body.toByteArray());
         Reply reply = handle(channel, method, uri, headers, handler);
-        String from = channel.remoteAddress() instanceof InetSocketAddress address ? address.getHostString() : "";
-        audit.add(caller(channel), from, match.route(), object, reply.status());
+        audit.add(caller(channel), clientAddress(channel), match.route(), object, reply.status());
         return reply;
     }
 
-    /** Changes of the rules, and requests on scoped sockets, are audited even while access control is disabled. */
+    private static String clientAddress(Channel channel) {
+        BrowserSession session = channel.attr(SESSION).get();
+        if (session != null) {
+            return session.client();
+        }
+        return channel.remoteAddress() instanceof InetSocketAddress address ? address.getHostString() : "";
+    }
+
+    /**
+     * Changes of rules and logins, and requests of scoped sockets and dashboard users, are audited even while access
+     * control is disabled.
+     */
     private Router.@Nullable RouteMatch auditedRoute(Channel channel, String method, String uri) {
         ApiCaller known = channel.attr(CALLER).get();
-        boolean enforced =
-                node.access().getEnabled() || (known != null && known.getName().startsWith(CallerPermissions.SOCKET));
-        Router.RouteMatch match = enforced || method.equals("POST") ? local.match(method, uri) : null;
-        return match != null
-                        && (enforced
-                                ? AuditLog.isAudited(match.route())
-                                : match.route().equals(AuditLog.ACCESS_CHANGE))
+        boolean enforced = node.access().getEnabled()
+                || channel.attr(SESSION).get() != null
+                || (known != null && known.getName().startsWith(CallerPermissions.SOCKET));
+        Router.RouteMatch match =
+                enforced || method.equals("POST") || method.equals("DELETE") ? local.match(method, uri) : null;
+        return match != null && (enforced ? AuditLog.isAudited(match.route()) : AuditLog.changesAccess(match.route()))
                 ? match
                 : null;
     }
@@ -191,6 +214,16 @@ public final class RequestAuthenticator {
             }
             return registry;
         }
+        if (Boolean.TRUE.equals(channel.attr(DASHBOARD).get())) {
+            BrowserSession session = channel.attr(SESSION).get();
+            if (session == null) {
+                return sessions.router(channel.attr(SESSION)::set);
+            }
+            if (!session.isValid(node.cluster())) {
+                throw BrowserSession.missing();
+            }
+            return routerOf(session.caller());
+        }
         ApiCaller caller = caller(channel);
         if (caller == null) {
             return local;
@@ -202,6 +235,10 @@ public final class RequestAuthenticator {
                     "access denied: the certificate of " + permissions.callerName()
                             + " was revoked; request a new one");
         }
+        return routerOf(caller);
+    }
+
+    private Router routerOf(ApiCaller caller) {
         synchronized (routers) {
             return routers.computeIfAbsent(caller, routerFactory);
         }
@@ -212,7 +249,9 @@ public final class RequestAuthenticator {
         if (Boolean.TRUE.equals(channel.attr(LOCAL).get())) {
             return null;
         }
-        ApiCaller known = channel.attr(CALLER).get();
+        BrowserSession session = channel.attr(SESSION).get();
+        ApiCaller known =
+                session != null ? session.caller() : channel.attr(CALLER).get();
         if (known != null) {
             return known;
         }
@@ -255,9 +294,13 @@ public final class RequestAuthenticator {
 
     /**
      * Closes a connection, and any stream on it, if its caller is not an administrator and no longer has the
-     * permissions under which the connection was authorized.
+     * permissions under which the connection was authorized, or if its dashboard session has ended.
      */
     public void closeIfPermissionsChanged(Channel channel) {
+        BrowserSession session = channel.attr(SESSION).get();
+        if (session != null && !session.isValid(node.cluster())) {
+            var _ = channel.close();
+        }
         // The record is read before the rules, so it is never the newer of the two.
         CallerPermissions authorized = channel.attr(AUTHORIZED).get();
         ApiCaller caller = channel.attr(CALLER).get();

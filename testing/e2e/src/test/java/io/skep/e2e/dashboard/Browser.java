@@ -71,7 +71,7 @@ final class Browser implements AutoCloseable {
     private final String session;
 
     /** @param profile the directory for all that the browser writes */
-    Browser(Path profile) throws IOException {
+    Browser(Path profile, String... moreFlags) throws IOException {
         driver = new ProcessBuilder("chromedriver", "--port=0")
                 .redirectErrorStream(true)
                 .start();
@@ -83,6 +83,7 @@ final class Browser implements AutoCloseable {
         }
         String server = "http://127.0.0.1:" + port.group(1) + "/session";
         List<String> flags = new ArrayList<>(FLAGS);
+        flags.addAll(List.of(moreFlags));
         flags.add("--user-data-dir=" + profile);
         Map<String, ?> capabilities =
                 Map.of("goog:chromeOptions", Map.of("args", flags), "goog:loggingPrefs", Map.of("browser", "SEVERE"));
@@ -110,6 +111,24 @@ final class Browser implements AutoCloseable {
 
     private @Nullable Object devTools(String command, Map<String, ?> parameters) {
         return send("POST", session + "/goog/cdp/execute", Map.of("cmd", command, "params", parameters));
+    }
+
+    /** Adds a virtual authenticator that stores passkeys, and whose user always consents. */
+    void addAuthenticator() {
+        send(
+                "POST",
+                session + "/webauthn/authenticator",
+                Map.of(
+                        "protocol",
+                        "ctap2",
+                        "transport",
+                        "internal",
+                        "hasResidentKey",
+                        true,
+                        "hasUserVerification",
+                        true,
+                        "isUserVerified",
+                        true));
     }
 
     void open(String url) {

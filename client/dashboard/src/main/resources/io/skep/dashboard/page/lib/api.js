@@ -3,6 +3,11 @@
 const API_ROOT = 'api/v1.44/';
 const UPDATE_ATTEMPTS_MAX = 5;
 
+/** Whether the managers serve this page, and not skep dashboard on loopback. */
+export const isHosted = location.protocol === 'https:';
+
+const UNREACHABLE = isHosted ? 'The cluster is unreachable. Check your connection.' : 'skep dashboard is not running. Start it again.';
+
 /** @typedef {Record<string, string | number | boolean | object | undefined>} Parameters */
 
 export class ApiError extends Error {
@@ -33,6 +38,16 @@ function queryString(parameters) {
   return search.size ? `?${search}` : '';
 }
 
+let leaving = false;
+
+/** Navigates only once, because each further failed request would restart the navigation. */
+function showLogin() {
+  if (!leaving) {
+    leaving = true;
+    location.replace(`login.html${location.hash}`);
+  }
+}
+
 /** @param {Response} response */
 async function readError(response) {
   const text = await response.text();
@@ -55,8 +70,11 @@ async function readError(response) {
 async function send(method, url, body, signal) {
   const content = body === undefined ? {} : { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
   const response = await fetch(url, { method, signal, ...content }).catch((error) => {
-    throw signal?.aborted ? error : new ApiError(0, 'skep dashboard is not running. Start it again.');
+    throw signal?.aborted ? error : new ApiError(0, UNREACHABLE);
   });
+  if (response.headers.get('WWW-Authenticate') === 'Passkey') {
+    showLogin();
+  }
   if (!response.ok) {
     throw new ApiError(response.status, await readError(response));
   }
@@ -116,6 +134,15 @@ export async function updateSpec(path, change, parameters) {
 export const compose = async (operation, request) => (await send('POST', `compose/${operation}`, request)).json();
 
 /**
+ * @param {'challenge' | 'register' | 'passkey' | 'logout'} step
+ * @param {object} request
+ * @returns {Promise<any>}
+ */
+export const login = async (step, request) => (await send('POST', `login/${step}`, request)).json();
+
+export const logOut = () => login('logout', {}).then(showLogin);
+
+/**
  * Reads a streaming response until it ends or the signal aborts it.
  * @param {string} path
  * @param {Parameters} parameters
@@ -153,6 +180,6 @@ export function streamJson(path, parameters, signal, onObject) {
  */
 export function openTerminal(execId) {
   const url = new URL(`${API_ROOT}exec/${encodeURIComponent(execId)}/start`, document.baseURI);
-  url.protocol = 'ws:';
+  url.protocol = isHosted ? 'wss:' : 'ws:';
   return Object.assign(new WebSocket(url), { binaryType: 'arraybuffer' });
 }

@@ -6,9 +6,11 @@ import { cluster } from '../state/cluster.js';
 import {
   findService, isJob, nodeAddress, replicaCounts, serviceError, serviceStatus, stackOf, tasksOfService, updateProgress, urgency,
 } from '../state/model.js';
+import { routesOf } from '../state/proxy.js';
 import { currentUsage } from '../state/usage.js';
 import { badge, code, joined, link } from './components.js';
 import { icon } from './icons.js';
+import { routeLink } from './route-table.js';
 import { table } from './table.js';
 
 const HTTPS_PORTS = new Set([443, 8443, 9443]);
@@ -114,7 +116,7 @@ export function serviceTable(services, { whenEmpty, brief = false, showStack = f
         sortKey: (service) => replicaCounts(service).desired,
       },
       { title: 'Image', cell: (service) => shortImage(service.Spec.TaskTemplate.ContainerSpec?.Image) },
-      { title: 'Ports', cell: portLinks },
+      { title: 'Endpoints', cell: (service) => [...routesOf(service).map(routeLink), ...portLinks(service)] },
       ...(brief ? [] : usageColumns((/** @type {Api.Service} */ service) => service.ID)),
     ],
   });

@@ -1,7 +1,8 @@
 // The navigation bar, with the state of the cluster and of the connection.
 
+import { isHosted, logOut } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { formatNumber, plural } from '../lib/format.js';
+import { errorMessage, formatNumber, plural } from '../lib/format.js';
 import { routeTo } from '../lib/route.js';
 import { cluster } from '../state/cluster.js';
 import { clusterStatus } from '../state/findings.js';
@@ -9,6 +10,7 @@ import { isJob, servicesByStack } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
 import { badge } from './components.js';
 import { icon } from './icons.js';
+import { showToast } from './toasts.js';
 
 /** @type {{name: import('./icons.js').IconName, label: string, count?: () => number}[]} */
 const SECTIONS = [
@@ -18,6 +20,7 @@ const SECTIONS = [
   { name: 'stacks', label: 'Stacks', count: () => servicesByStack().size },
   { name: 'jobs', label: 'Jobs', count: () => [...cluster.services.values()].filter(isJob).length },
   { name: 'volumes', label: 'Volumes' },
+  { name: 'https', label: 'HTTPS' },
   { name: 'registry', label: 'Registry' },
   { name: 'resources', label: 'Resources' },
   { name: 'events', label: 'Events' },
@@ -34,6 +37,8 @@ function health() {
   }
   return status && cluster.loaded ? { label: 'healthy', tone: 'ok' } : null;
 }
+
+const endSession = () => logOut().catch((error) => showToast('critical', `Failed to log out: ${errorMessage(error)}`));
 
 /** @param {string} current the name of the section that is shown */
 export function sidebar(current) {
@@ -52,5 +57,6 @@ export function sidebar(current) {
     h('div', { class: 'session' },
       manager && h('p', {}, 'Connected to ', h('b', {}, manager)),
       user && h('p', {}, user.Name ? `as ${user.Name} (${user.Role})` : `as ${user.Role}`)),
+    isHosted && h('button', { type: 'button', class: 'small logout', onclick: endSession }, 'Log out'),
   ];
 }

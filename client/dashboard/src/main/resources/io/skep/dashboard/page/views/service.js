@@ -6,10 +6,12 @@ import { capitalize, compareText, plural } from '../lib/format.js';
 import { cluster } from '../state/cluster.js';
 import { findingsAbout } from '../state/findings.js';
 import { isCurrent, isJob, newestFirst, nodeName, replicaCounts, serviceStatus, stackOf, tasksOfService, updateProgress } from '../state/model.js';
+import { routesOf } from '../state/proxy.js';
 import { actionBar } from '../ui/action-dialog.js';
 import { bar, card, columns, joined, link, notFound, notice, pageHeader, quiet, relativeTime, tabs } from '../ui/components.js';
 import { diagnosis } from '../ui/diagnosis.js';
 import { logViewer } from '../ui/log-viewer.js';
+import { routeTable } from '../ui/route-table.js';
 import { environmentCard, settingsCard } from '../ui/service-settings.js';
 import { taskTable } from '../ui/task-table.js';
 import { usageCard } from '../ui/usage-charts.js';
@@ -35,11 +37,13 @@ function details(service) {
   const current = tasks.filter(isCurrent).sort((a, b) => a.slot - b.slot || compareText(nodeName(a.nodeId), nodeName(b.nodeId)));
   const past = newestFirst(tasks.filter((task) => !isCurrent(task)));
   const { running, desired } = replicaCounts(service);
+  const routes = routesOf(service);
   const unhealthy = (running < desired && !isJob(service)) || serviceStatus(service).tone === 'critical' || findingsAbout(service.ID).length > 0;
   return [
     updateCard(service),
     unhealthy && diagnosis('service', service.ID, tasks),
     columns([
+      routes.length > 0 && card('HTTPS', routeTable(routes)),
       card('Tasks', taskTable(current)),
       usageCard(service.ID),
       past.length > 0 && card('Task history', taskTable(past, { history: true })),

@@ -1,0 +1,12 @@
+// The routes of the HTTPS proxy.
+
+import { poll } from '../lib/query.js';
+
+const MAX_AGE_MILLIS = 10_000;
+
+/** @returns {import('../lib/query.js').Result<Api.Proxy>} */
+export const proxyStatus = () => poll('skep/proxy', {}, MAX_AGE_MILLIS);
+
+/** @param {Api.Service} service */
+export const routesOf = (service) =>
+  (service.Spec.Labels?.['io.skep.proxy.host'] && proxyStatus().data?.Routes.filter((route) => route.ServiceID === service.ID)) || [];

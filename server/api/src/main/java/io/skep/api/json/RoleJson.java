@@ -1,0 +1,19 @@
+package io.skep.api.json;
+
+import io.skep.api.http.ApiException;
+import io.skep.wire.AccessRule.Role;
+import java.util.Locale;
+
+/** Parses the role in an access rule or an invitation. */
+public final class RoleJson {
+    private RoleJson() {}
+
+    public static Role read(String text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "viewer" -> Role.VIEWER;
+            case "operator" -> Role.OPERATOR;
+            case "admin" -> Role.ADMIN;
+            default -> throw new ApiException(400, "invalid role \"" + text + "\": expected viewer, operator or admin");
+        };
+    }
+}

@@ -1,0 +1,33 @@
+package io.skep.api.login;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.skep.certs.Identifiers;
+import io.skep.common.Digests;
+import io.skep.control.login.DashboardSite;
+import java.security.SecureRandom;
+import java.util.Base64;
+
+/** Creates and hashes the random tokens of invitations, challenges and sessions. */
+final class LoginTokens {
+    private static final int BYTES = 24;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private LoginTokens() {}
+
+    static String next() {
+        byte[] bytes = new byte[BYTES];
+        RANDOM.nextBytes(bytes);
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+    }
+
+    static String nextLoginId() {
+        return Identifiers.next(RANDOM);
+    }
+
+    /** The hash covers the dashboard's name, because a service that gets a former name receives its cookies. */
+    static ByteString hash(DashboardSite site, String token) {
+        return ByteString.copyFrom(Digests.sha256().digest((site.host() + " " + token).getBytes(UTF_8)));
+    }
+}

@@ -1,0 +1,165 @@
+package io.skep.daemon;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.api.ApiServer;
+import io.skep.common.NodeCondition;
+import io.skep.common.NodeConditions;
+import io.skep.control.login.DashboardBackends;
+import io.skep.control.login.DashboardSite;
+import io.skep.http.JsonText;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.wire.DashboardKeys;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the dashboard as a child process while it is enabled and this node is a manager. Its code belongs to the client,
+ * and its memory limit protects the daemon from browsers' requests.
+ *
+ * <p>The child reads its settings as one line of JSON, prints {@code ready} or an error, and exits when its input ends.
+ * After a failure it is restarted, with a delay that doubles up to a minute. Thread-safe.
+ */
+final class DashboardProcess implements AutoCloseable {
+    static final Duration PERIOD = Duration.ofSeconds(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(DashboardProcess.class);
+    private static final String MAIN_CLASS = "io.skep.dashboard.HostedDashboard";
+    private static final int RETRY_SECONDS_MAX = 60;
+    private static final List<String> JVM_FLAGS = List.of(
+            "-XX:+UseSerialGC",
+            "-Xms8m",
+            "-Xmx128m",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-Xlog:disable",
+            "-Dio.netty.noUnsafe=true",
+            "-Dio.netty.jfr.enabled=false",
+            // The garbage collector then frees all buffers, however a connection ends.
+            "-Dio.netty.allocator.type=unpooled",
+            "-Dio.netty.noPreferDirect=true",
+            "-Dio.netty.leakDetection.level=disabled",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow");
+
+    private record Settings(DashboardSite site, DashboardKeys keys) {}
+
+    private final ApiServer server;
+    private final Path socket;
+    private final NodeConditions conditions;
+    private @Nullable Settings current;
+    private @Nullable Thread supervisor;
+
+    DashboardProcess(ApiServer server, Path execRoot, NodeConditions conditions) {
+        this.server = server;
+        this.socket = execRoot.resolve("dashboard.sock");
+        this.conditions = conditions;
+    }
+
+    /** Starts, replaces or stops the process, without waiting for it. The cluster is null unless this is a manager. */
+    synchronized void check(@Nullable ClusterAccess cluster) {
+        Settings wanted = cluster == null ? null : settings(cluster.localState());
+        if (supervisor != null && supervisor.isAlive()) {
+            if (!Objects.equals(wanted, current)) {
+                supervisor.interrupt();
+            }
+        } else if (wanted != null) {
+            current = wanted;
+            supervisor = Thread.ofVirtual().name("dashboard").start(() -> supervise(wanted));
+        }
+    }
+
+    private static @Nullable Settings settings(ClusterState state) {
+        DashboardSite site = DashboardSite.of(state);
+        DashboardKeys keys = DashboardBackends.keys(state);
+        return site == null || keys == null ? null : new Settings(site, keys);
+    }
+
+    private void supervise(Settings settings) {
+        try {
+            int delaySeconds = 1;
+            while (true) {
+                try {
+                    raise("its process exited with status " + run(settings));
+                    delaySeconds = 1;
+                } catch (IOException e) {
+                    raise(String.valueOf(e.getMessage()));
+                    delaySeconds = Math.min(2 * delaySeconds, RETRY_SECONDS_MAX);
+                }
+                Thread.sleep(Duration.ofSeconds(delaySeconds));
+            }
+        } catch (InterruptedException _) {
+            conditions.replace(NodeCondition.Type.DASHBOARD, List.of());
+            LOG.info("dashboard: stopped");
+        }
+    }
+
+    private void raise(String cause) {
+        conditions.raise(new NodeCondition(
+                NodeCondition.Type.DASHBOARD,
+                "",
+                "failed to serve the dashboard: " + cause,
+                "check the daemon's log, and that no other process uses TCP port " + DashboardBackends.PORT));
+    }
+
+    /**
+     * Runs the process, and returns its exit status.
+     *
+     * @throws IOException if it did not become ready
+     */
+    private int run(Settings settings) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(JVM_FLAGS);
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
+        Process process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        try (Closeable _ = server.listenForDashboard(socket)) {
+            process.getOutputStream().write((JsonText.compact(toJson(settings)) + "\n").getBytes(UTF_8));
+            process.getOutputStream().flush();
+            String status = process.inputReader(UTF_8).readLine();
+            if (!"ready".equals(status)) {
+                throw new IOException(status == null ? "its process exited during startup" : status);
+            }
+            conditions.replace(NodeCondition.Type.DASHBOARD, List.of());
+            LOG.info("dashboard: serving {} in process {}", settings.site().origin(), process.pid());
+            return process.waitFor();
+        } finally {
+            // It has no state, and its successor needs the port.
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
+    private Map<String, Object> toJson(Settings settings) {
+        return Map.of(
+                "Origin",
+                settings.site().origin(),
+                "Port",
+                DashboardBackends.PORT,
+                "Socket",
+                socket.toString(),
+                "Certificate",
+                settings.keys().getServerCertificatePem(),
+                "Key",
+                settings.keys().getServerKeyPem(),
+                "ProxyCertificate",
+                settings.keys().getClientCertificatePem());
+    }
+
+    @Override
+    public void close() {
+        check(null);
+    }
+}

@@ -100,7 +100,7 @@ public final class DashboardEndpoints {
 
     private Reply disable() {
         execute(UpdateDashboardLogins.newBuilder().setDisable(UpdateDashboardLogins.Disable.getDefaultInstance()));
-        return Reply.empty(200);
+        return Reply.json(JsonOut.object(_ -> {}));
     }
 
     private Reply invite(JsonIn in) {
@@ -134,7 +134,7 @@ public final class DashboardEndpoints {
 
     private Reply revoke(String name) {
         execute(UpdateDashboardLogins.newBuilder().setRevoke(name));
-        return Reply.empty(200);
+        return Reply.json(JsonOut.object(_ -> {}));
     }
 
     private void execute(UpdateDashboardLogins.Builder change) {

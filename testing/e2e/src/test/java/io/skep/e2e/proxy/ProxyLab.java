@@ -81,6 +81,30 @@ public final class ProxyLab {
         manager().docker(command.toArray(String[]::new)).expect();
     }
 
+    /** Like {@link #createApp}, with a health check, so that a task gets requests only once it listens. */
+    void createCheckedApp(String service, String names, String... flags) {
+        Stream<String> check = Stream.of(
+                "--health-cmd=/bin/busybox wget -qO- 127.0.0.1:3000",
+                "--health-interval=2s",
+                "--health-retries=60",
+                "--update-monitor=1s");
+        createApp(service, names, Stream.concat(check, Stream.of(flags)).toArray(String[]::new));
+    }
+
+    /** Updates a service that has had no update yet, and waits until all its tasks are replaced. */
+    void rollOut(String service, String... flags) {
+        Stream<String> command = Stream.of("service", "update", "--detach", "--no-resolve-image", service);
+        manager()
+                .docker(Stream.concat(command, Stream.of(flags)).toArray(String[]::new))
+                .expect();
+        awaitOutput("completed", () -> manager().docker("service", "inspect", "-f{{.UpdateStatus.State}}", service));
+    }
+
+    /** Returns the ids of a host's HAProxy processes, one per line. */
+    static String haproxyPids(LabHost host) {
+        return host.exec("pgrep", "-f", "^[^ ]*haproxy -D").out().strip();
+    }
+
     /** Returns a file with the root of the private CA; waits until the cluster has one. */
     public Path rootCertificate() {
         Path file = lab.state().resolve("proxy-ca.pem");

@@ -1,0 +1,77 @@
+package io.skep.e2e.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import java.io.IOException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The path from two labels to an HTTPS name, on a manager and a worker. {@link ProxyFaultsTest} has the rest. */
+@ExtendWith(FailureDiagnostics.class)
+class HttpsProxyTest {
+    private final Lab lab = new Lab("https");
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    void servesServicesByName() throws Exception {
+        ProxyLab cluster = new ProxyLab(lab, 1);
+        LabHost manager = cluster.manager();
+        cluster.createCheckedApp("photos", "photos.home", "--constraint=node.role==manager");
+        LabHost worker = cluster.start(2);
+        cluster.swarm().join(worker, "worker");
+
+        for (LabHost host : lab.hosts()) {
+            assertThat(cluster.awaitResponse(
+                            host.address(),
+                            "https://photos.home",
+                            "app: photos",
+                            "-i",
+                            "-HX-Forwarded-For: forged",
+                            "-HX_Forwarded_For: forged",
+                            "-HX-Real-IP: forged",
+                            "-HForwarded: for=forged",
+                            "-HX-Forwarded-Proto: forged"))
+                    .startsWith("HTTP/2 200")
+                    .contains("x-forwarded-for: " + lab.gateway() + "\n", "x-forwarded-proto: https\n")
+                    .doesNotContain("forged");
+        }
+        assertThat(cluster.curl(worker.address(), "http://photos.home/a?b", "-w%{redirect_url}")
+                        .expect())
+                .isEqualTo("https://photos.home/a?b");
+        try (ProxyConnection events = new ProxyConnection(cluster, worker.address(), "photos.home")) {
+            assertThat(events.firstEvent()).contains("data: first");
+        }
+        changesLoseNothing(cluster, worker);
+
+        manager.skep("proxy", "down").expect();
+        for (LabHost host : lab.hosts()) {
+            Await.untilEquals("HAProxy has stopped", LabSwarm.SOON, "", () -> ProxyLab.haproxyPids(host));
+        }
+    }
+
+    private static void changesLoseNothing(ProxyLab cluster, LabHost worker) throws IOException {
+        String address = worker.address();
+        try (HttpsLoad load = new HttpsLoad(cluster, "photos.home", address)) {
+            cluster.rollOut("photos", "--force", "--update-order=start-first");
+            try (ProxyConnection webSocket =
+                    new ProxyConnection(cluster, address, "photos.home").upgradeToWebSocket()) {
+                worker.stop();
+                worker.restart();
+                cluster.createApp("down", "down.home", "--replicas=0");
+                cluster.awaitResponse(address, "https://down.home", "503 Service Unavailable: the service is down");
+                webSocket.assertEchoes();
+            }
+            assertThat(load.takeFailures()).isEmpty();
+        }
+    }
+}

@@ -2,8 +2,8 @@ package io.skep.acme;
 
 import com.google.protobuf.ByteString;
 import io.skep.acme.x509.AcmeAccounts;
+import io.skep.acme.x509.CheckedCertificates;
 import io.skep.acme.x509.LanCertificateAuthority;
-import io.skep.acme.x509.ServerCertificates;
 import io.skep.certs.CredentialException;
 import io.skep.control.certificate.CertificatePlan;
 import io.skep.control.certificate.CertificateSources;
@@ -59,7 +59,7 @@ final class LocalIssuer {
                     sign
                             ? LanCertificateAuthority.issue(
                                     CertificateSources.privateCa(state).orElseThrow(), name, now)
-                            : ServerCertificates.parse(name, secretData(step), now));
+                            : CheckedCertificates.parse(name, secretData(step), now));
         } catch (CredentialException | RuntimeException e) {
             // One malformed secret must not hold up other names.
             outcome.setFailure(CertificateFailure.newBuilder()

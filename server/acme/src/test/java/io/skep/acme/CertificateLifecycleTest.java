@@ -211,13 +211,13 @@ class CertificateLifecycleTest {
         change(transaction -> transaction.put(Kind.SERVICE, service.build()));
     }
 
-    /** Creates a secret that is labelled for *.example.org, and returns its chain. */
+    /** Creates a secret that is labelled for *.example.org, and returns its chain without the root. */
     private String secret(String id, String validFor, Map<String, String> labels) throws CredentialException {
-        ServerCertificate own =
-                LanCertificateAuthority.issue(LanCertificateAuthority.create("org", now), validFor, now);
+        PrivateCa root = LanCertificateAuthority.create("org", now);
+        ServerCertificate own = LanCertificateAuthority.issue(root, validFor, now);
         Secret.Builder secret = Secret.newBuilder().setId(id);
         secret.getSpecBuilder()
-                .setData(own.getKey().concat(own.getChain()))
+                .setData(own.getKey().concat(own.getChain()).concat(root.getCertificate()))
                 .getAnnotationsBuilder()
                 .setName(id)
                 .putAllLabels(labels)

@@ -6,7 +6,7 @@ import io.skep.acme.dns.CloudflareDns;
 import io.skep.acme.dns.CommandDns;
 import io.skep.acme.dns.DnsProvider;
 import io.skep.acme.dns.Rfc2136Dns;
-import io.skep.acme.x509.ServerCertificates;
+import io.skep.acme.x509.CheckedCertificates;
 import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
 import io.skep.certs.x509.PrivateKeys;
@@ -163,7 +163,7 @@ final class AcmeClient {
         PrivateKey key = PrivateKeys.parse(stored.getKey(), "the order's key", null);
         try {
             return CertificateOutcome.newBuilder()
-                    .setIssued(ServerCertificates.of(request.getName(), chain, key))
+                    .setIssued(CheckedCertificates.of(request.getName(), chain, key))
                     .build();
         } catch (CredentialException e) {
             return failed(AcmeProblems.failure(Reason.REJECTED, AcmeProblems.describe(e))

@@ -89,7 +89,8 @@ public final class LanCertificateAuthority {
                             Extension.authorityKeyIdentifier,
                             false,
                             new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(root.getPublicKey()));
-            return ServerCertificates.of(name, List.of(RootCertificateAuthority.sign(leaf, rootKey)), key.getPrivate());
+            return CheckedCertificates.of(
+                    name, List.of(RootCertificateAuthority.sign(leaf, rootKey)), key.getPrivate());
         } catch (IOException | GeneralSecurityException e) {
             throw new CredentialException("failed to sign the certificate: " + e.getMessage(), e);
         }

@@ -17,10 +17,10 @@ import java.util.Locale;
 import org.bouncycastle.asn1.x509.GeneralName;
 
 /** Checks and re-encodes certificates for the proxy. One that OpenSSL rejects would block every reload of HAProxy. */
-public final class ServerCertificates {
+public final class CheckedCertificates {
     private static final int CHAIN_BYTES_MAX = 32 * 1024;
 
-    private ServerCertificates() {}
+    private CheckedCertificates() {}
 
     /** Reads a user's chain and key from one PEM text. */
     public static ServerCertificate parse(String name, ByteString pem, Instant now) throws CredentialException {
@@ -30,7 +30,13 @@ public final class ServerCertificates {
         if (now.isBefore(start) || now.isAfter(end)) {
             throw new CredentialException("the certificate is only valid from " + start + " to " + end);
         }
-        return of(name, chain, PrivateKeys.parse(pem, "its content", null));
+        // Bundles often end with a root, which clients do not need, and which may be signed with SHA-1.
+        X509Certificate last = chain.getLast();
+        boolean hasRoot = chain.size() > 1 && last.getSubjectX500Principal().equals(last.getIssuerX500Principal());
+        return of(
+                name,
+                hasRoot ? chain.subList(0, chain.size() - 1) : chain,
+                PrivateKeys.parse(pem, "its content", null));
     }
 
     public static ServerCertificate of(String name, List<X509Certificate> chain, PrivateKey key)

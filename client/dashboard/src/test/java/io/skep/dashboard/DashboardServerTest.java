@@ -153,11 +153,12 @@ class DashboardServerTest {
 
     @Test
     void hostHeaderOmitsPort80() {
-        BrowserAuthenticator guard = new BrowserAuthenticator(80);
+        EngineConnectionPool pool = EngineConnectionPool.withoutReuse(engine);
+        BrowserAuthenticator guard = new BrowserAuthenticator(80, pool);
         DefaultFullHttpRequest request =
                 new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, guard.newLoginPath());
         request.headers().set("Host", "127.0.0.1");
-        BrowserAuthenticator.Session session = (BrowserAuthenticator.Session) guard.authenticate(request);
+        BrowserPolicy.Session session = (BrowserPolicy.Session) guard.authenticate(request);
 
         DefaultFullHttpRequest change = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.POST, session.basePath() + "api/v1.44/services/create");
@@ -165,9 +166,9 @@ class DashboardServerTest {
                 .set("Host", "127.0.0.1")
                 .set("Origin", "http://127.0.0.1")
                 .set("Cookie", session.cookie().replaceFirst(";.*", ""));
-        assertThat(guard.authenticate(change)).isEqualTo(new BrowserAuthenticator.Api("/v1.44/services/create"));
+        assertThat(guard.authenticate(change)).isEqualTo(new BrowserPolicy.Api("/v1.44/services/create", pool));
         change.headers().set("Origin", "http://127.0.0.1:8080");
-        assertThat(guard.authenticate(change)).isInstanceOf(BrowserAuthenticator.Denied.class);
+        assertThat(guard.authenticate(change)).isInstanceOf(BrowserPolicy.Denied.class);
     }
 
     @Test

@@ -117,7 +117,7 @@ final class HaproxyApi {
 
     void removeCertificate(String list, String file) throws IOException {
         var _ = expect("del ssl crt-list " + list + " " + file, "deleted in crtlist");
-        var _ = expect("del ssl cert " + file, "deleted!");
+        var _ = expect("del ssl cert " + file, "' deleted!");
     }
 
     private String expect(String command, String success) throws IOException {

@@ -2,12 +2,14 @@ package io.skep.e2e.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.dashboard.PasskeyLogin;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import java.io.IOException;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -52,6 +54,14 @@ class HttpsProxyTest {
             assertThat(events.firstEvent()).contains("data: first");
         }
         changesLoseNothing(cluster, worker);
+        try (AcmeLab acme = new AcmeLab(lab, worker.address(), Duration.ofDays(90))) {
+            acme.enable(manager);
+            cluster.createApp("shop", "shop.example.test", "--replicas=0");
+            acme.awaitTrusted(cluster, manager, "shop.example.test");
+            acme.awaitTrusted(cluster, worker, "shop.example.test");
+            assertThat(acme.certificates()).isOne();
+        }
+        PasskeyLogin.check(cluster, worker.address(), "photos.home");
 
         manager.skep("proxy", "down").expect();
         for (LabHost host : lab.hosts()) {

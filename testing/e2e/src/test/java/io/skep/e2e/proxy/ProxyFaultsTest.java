@@ -115,6 +115,9 @@ class ProxyFaultsTest {
         LabHost manager = cluster.manager();
         List<LabHost> workers = List.of(lab.add(2), lab.addNewerDocker(3));
         for (LabHost worker : workers) {
+            // As after a boot. Before version 28, Docker filters forwarded packets only if it enabled forwarding
+            // itself.
+            worker.exec("sysctl", "net.ipv4.ip_forward=0").expect();
             worker.start(EngineKind.DOCKER);
             worker.load(lab.image());
             cluster.swarm().join(worker, "worker");

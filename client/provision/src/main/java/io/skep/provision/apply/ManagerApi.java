@@ -46,6 +46,8 @@ public record ManagerApi(ApiClient api) {
                 api.find("/skep/volume-policy").text("Policy"),
                 pinnedVolumes(),
                 api.find("/skep/backup"),
+                api.find(ProxySetup.PATH),
+                api.find(ProxySetup.ACME_PATH),
                 swarm.at("Spec", "Labels", HEARTBEAT_LABEL).value() != null);
     }
 

@@ -141,6 +141,7 @@ public final class Provisioner {
         }
         Optional<String> context = contexts.apply(plan, plan.hosts());
         applySettings(plan);
+        new ProxySetup(hosts.manager().api(), progress, local.timeout()).apply(inventory, plan);
         if (plan.steps().containsKey(ClusterStep.FLOATING_ADDRESS)) {
             new FloatingAddressSetup(hosts.manager().api(), progress, local.timeout())
                     .apply(inventory.floatingAddress());

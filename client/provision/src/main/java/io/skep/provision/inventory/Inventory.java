@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param daemon the {@code daemon.json} settings that all hosts share, including the LAN domain
  * @param volumePolicy {@code pinned} or {@code docker}
  * @param floatingAddress empty to leave the cluster's setting as it is
+ * @param proxy null to leave the cluster's settings as they are
  */
 public record Inventory(
         String name,
@@ -17,6 +18,7 @@ public record Inventory(
         Map<String, Object> daemon,
         String volumePolicy,
         String floatingAddress,
+        @Nullable ProxySection proxy,
         @Nullable BackupTarget backup,
         @Nullable StorageSection storage) {
     /**

@@ -68,6 +68,7 @@ public final class InventoryReader {
                 "daemon",
                 "lan-domain",
                 "floating-address",
+                "proxy",
                 "volume-policy",
                 "backup",
                 "storage"));
@@ -102,6 +103,7 @@ public final class InventoryReader {
                 daemon,
                 choice(top, "volume-policy", "pinned", "docker"),
                 floatingAddress(top.get("floating-address"), hosts),
+                top.get("proxy") == null ? null : ProxySection.parse(top.require("proxy")),
                 backup == null ? null : backup(backup.asMapping("backup")),
                 storage);
     }

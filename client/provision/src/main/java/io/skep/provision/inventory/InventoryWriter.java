@@ -25,6 +25,7 @@ public final class InventoryWriter {
                         #   labels: {disk: ssd}
 
                         # lan-domain: home
+                        # proxy: true
                         # floating-address: 192.168.1.250
                         # daemon:
                         #   registry-mirrors: [https://mirror.example.com]

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param volumePolicy empty if the managers are too old to have one
  * @param pinnedVolumes their names, by the ID of the node that owns them
  * @param backup the response of {@code GET /skep/backup}
+ * @param proxy the response of {@code GET /skep/proxy}
+ * @param acme the response of {@code GET /skep/proxy/acme}
  * @param heartbeatRaised whether an interrupted run has left the heartbeat period raised
  */
 public record ClusterFacts(
@@ -25,6 +27,8 @@ public record ClusterFacts(
         String volumePolicy,
         Map<String, List<String>> pinnedVolumes,
         JsonView backup,
+        JsonView proxy,
+        JsonView acme,
         boolean heartbeatRaised) {
     List<String> volumesOf(ClusterNode node) {
         return pinnedVolumes.getOrDefault(node.id(), List.of());

@@ -31,6 +31,8 @@ public record ClusterPlan(
         RESTORE_HEARTBEAT,
         VOLUME_POLICY,
         BACKUP_TARGET,
+        PROXY,
+        ACME,
         FLOATING_ADDRESS,
         SOCKET_ACCESS,
         CONTEXTS

@@ -213,6 +213,9 @@ public final class ClusterPlanner {
         }
         floatingAddress.step().ifPresent(step -> steps.put(ClusterStep.FLOATING_ADDRESS, step));
         floatingAddress.problem().ifPresent(problems::add);
+        ProxyPlanner proxy = new ProxyPlanner(inventory);
+        steps.putAll(proxy.steps(observed.cluster()));
+        warnings.addAll(proxy.warnings(observed));
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null
                 && (cluster == null

@@ -53,9 +53,12 @@ final class HostPlanner {
         DaemonSettings settings =
                 DaemonSettings.desired(inventory, host, facts.daemon(), addressSettings(host, facts, address));
 
+        List<Integer> proxyPorts =
+                settings.runsContainers() ? new ProxyPlanner(inventory).ports(host, observed.cluster()) : List.of();
         List<FirewallRule> rules = new ArrayList<>();
         if (!facts.machine().firewall().isEmpty()) {
             rules.addAll(AddressPlanner.rules(sources, settings.values().containsKey("lan-domain")));
+            rules.addAll(ProxyPlanner.rules(host, proxyPorts, sources));
             rules.removeAll(facts.machine().firewallRules());
         }
         if (!rules.isEmpty()) {
@@ -67,6 +70,7 @@ final class HostPlanner {
         List<String> dependencies = facts.machine().missingPackages().stream()
                 .filter(name -> host.runsSkep()
                         && switch (name) {
+                            case "haproxy" -> !proxyPorts.isEmpty();
                             case "restic" -> inventory.backup() != null;
                             case "containerd", "runc", "nftables" -> settings.runsContainers();
                             default -> true;

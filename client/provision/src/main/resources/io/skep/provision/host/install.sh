@@ -18,6 +18,7 @@ before=$(systemctl show --value -p InvocationID skepd.service)
 systemctl reset-failed skepd.service skepd.socket 2>/dev/null || true
 
 if [ "$FORMAT" = deb ]; then
+  mask_new_haproxy
   # apt adds the recommended packages to a new installation; without a mirror, what the host has must do.
   # shellcheck disable=SC2086
   if [ -n "$home" ] && [ -z "$PACKAGES" ] && quietly dpkg --force-confdef --force-confold -i "$file" 2>/dev/null; then

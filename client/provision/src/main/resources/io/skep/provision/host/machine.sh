@@ -42,6 +42,7 @@ has nft || echo "missing-package nftables"
 has ip || echo "missing-package iproute2"
 has perl || echo "missing-package perl"
 has restic || echo "missing-package restic"
+has haproxy || echo "missing-package haproxy"
 
 if has ufw && ufw status 2>/dev/null | grep -q '^Status: active'; then
   echo "firewall ufw"

@@ -27,9 +27,17 @@ apt_install() {
   return 1
 }
 
+# skepd runs HAProxy itself. Masked beforehand, the package's own unit never starts, even if this run is interrupted.
+mask_new_haproxy() {
+  case $PACKAGES in
+    *haproxy*) quietly systemctl mask haproxy.service ;;
+  esac
+}
+
 # Installs the packages in PACKAGES, which have Debian's names.
 install_dependencies() {
   [ -n "$PACKAGES" ] || return 0
+  mask_new_haproxy
   # shellcheck disable=SC2046,SC2086
   if has apt-get; then
     apt_install $PACKAGES

@@ -148,6 +148,8 @@ final class ClusterPlannerTest {
                 "pinned",
                 Map.of(),
                 JsonView.EMPTY,
+                JsonView.EMPTY,
+                JsonView.EMPTY,
                 false);
     }
 

@@ -124,6 +124,8 @@ public final class PlanScenario {
                                 .collect(
                                         Collectors.toMap(node -> node.text("nodeId"), node -> node.strings("volumes"))),
                         yaml("Location: /backups, KeepLast: 3"),
+                        facts.getFirst().at("proxy"),
+                        facts.getFirst().at("acme"),
                         false);
         List<SkepPackage> packages = Stream.of("tar.gz", "deb")
                 .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", packaged, "2.38"))

@@ -1,0 +1,114 @@
+package io.skep.provision.plan;
+
+import io.skep.common.JsonView;
+import io.skep.provision.host.FirewallRule;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.inventory.ProxySection;
+import io.skep.provision.plan.ClusterPlan.ClusterStep;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Plans {@code proxy}: HAProxy and its ports on the hosts, and the cluster's settings. */
+public final class ProxyPlanner {
+    /** On the managers, for the proxies of all nodes. */
+    private static final int DASHBOARD_PORT = 2378;
+
+    private final @Nullable ProxySection proxy;
+    private final String lanDomain;
+
+    public ProxyPlanner(Inventory inventory) {
+        this.proxy = inventory.proxy();
+        this.lanDomain = inventory.daemon().get("lan-domain") instanceof String domain
+                ? domain.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "")
+                : "";
+    }
+
+    /** Returns the body of {@code POST /skep/proxy}. */
+    public Map<String, Object> request(ProxySection section) {
+        Map<String, Object> request = new HashMap<>();
+        request.put("HTTPPort", (long) section.httpPort());
+        request.put("HTTPSPort", (long) section.httpsPort());
+        request.put("LANSubnets", section.lanSubnets());
+        if (!lanDomain.isEmpty()) {
+            request.put("LANDomain", lanDomain);
+        }
+        return request;
+    }
+
+    /** Returns the ports of a host's proxy, if it has one. Without the key, a new host follows the cluster. */
+    List<Integer> ports(InventoryHost host, @Nullable ClusterFacts cluster) {
+        if (!host.runsSkep()) {
+            return List.of();
+        }
+        if (proxy != null) {
+            return proxy.enabled() ? List.of(proxy.httpPort(), proxy.httpsPort()) : List.of();
+        }
+        JsonView current = cluster == null ? JsonView.EMPTY : cluster.proxy();
+        return current.flag("Enabled")
+                ? List.of((int) current.number("HTTPPort"), (int) current.number("HTTPSPort"))
+                : List.of();
+    }
+
+    static List<FirewallRule> rules(InventoryHost host, List<Integer> ports, Collection<String> sources) {
+        List<FirewallRule> rules = new ArrayList<>();
+        ports.forEach(port -> rules.add(new FirewallRule(FirewallRule.ANY, port, "tcp")));
+        if (!ports.isEmpty() && host.isManager()) {
+            sources.forEach(source -> rules.add(new FirewallRule(source, DASHBOARD_PORT, "tcp")));
+        }
+        return rules;
+    }
+
+    Map<ClusterStep, String> steps(@Nullable ClusterFacts cluster) {
+        Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
+        JsonView current = cluster == null ? JsonView.EMPTY : cluster.proxy();
+        if (proxy == null) {
+            return steps;
+        }
+        if (!proxy.acme().isEmpty() && (cluster == null || !matches(cluster.acme(), proxy.acme()))) {
+            steps.put(ClusterStep.ACME, "order certificates with ACME, which accepts the CA's terms of service");
+        }
+        if (proxy.enabled() && !matches(current, request(proxy))) {
+            steps.put(
+                    ClusterStep.PROXY,
+                    (current.flag("Enabled") ? "configure" : "start") + " the HTTPS proxy on ports " + proxy.httpPort()
+                            + " and " + proxy.httpsPort());
+        } else if (!proxy.enabled() && current.flag("Enabled")) {
+            steps.put(ClusterStep.PROXY, "stop the HTTPS proxy");
+        }
+        return steps;
+    }
+
+    private static boolean matches(JsonView current, Map<String, Object> wanted) {
+        return current.flag("Enabled")
+                && wanted.entrySet().stream().allMatch(field -> switch (field.getValue()) {
+                    case Long number -> number == current.number(field.getKey());
+                    case List<?> list -> list.equals(current.strings(field.getKey()));
+                    case Object text -> text.equals(current.text(field.getKey()));
+                });
+    }
+
+    /** Reports the ports that other programs have. The proxy still works on the other hosts. */
+    List<String> warnings(Observation observed) {
+        List<String> warnings = new ArrayList<>();
+        ClusterFacts cluster = observed.cluster();
+        boolean running = cluster != null && cluster.proxy().flag("Enabled");
+        observed.hosts().forEach((host, facts) -> {
+            for (int port : ports(host, cluster)) {
+                String process = facts.machine().listeners().get(port + "/tcp");
+                if (process != null && !(running && facts.isMember() && process.equals("haproxy"))) {
+                    warnings.add(
+                            host.name() + ": port " + port + " is in use" + (process.isEmpty() ? "" : " by " + process)
+                                    + ", so the HTTPS proxy cannot start there; free the port, or set another under proxy");
+                }
+            }
+        });
+        return warnings;
+    }
+}

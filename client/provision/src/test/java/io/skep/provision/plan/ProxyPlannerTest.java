@@ -1,0 +1,79 @@
+package io.skep.provision.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.provision.host.FirewallRule;
+import io.skep.provision.plan.ClusterPlan.ClusterStep;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class ProxyPlannerTest {
+    private static final String ON =
+            "node: leader, proxy: {Enabled: true, HTTPPort: 80, HTTPSPort: 443}, acme: {Enabled: true, Email: a@example.org}";
+
+    private final Path directory;
+
+    ProxyPlannerTest(@TempDir Path directory) {
+        this.directory = directory;
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            false | ''                                    | false | false | false
+            false | proxy: false                          | false | false | false
+            false | proxy: true                           | true  | false | true
+            false | proxy: {acme: {}}                     | true  | true  | true
+            true  | ''                                    | false | false | true
+            true  | proxy: true                           | false | false | true
+            true  | proxy: false                          | true  | false | false
+            true  | proxy: true, lan-domain: home         | true  | false | true
+            true  | proxy: {lan-subnets: [10.8.0.0/24]}   | true  | false | true
+            true  | proxy: {acme: {email: a@example.org}} | false | false | true
+            true  | proxy: {acme: {email: b@example.org}} | false | true  | true
+            """)
+    void plansOnlyWhatDiffers(boolean on, String file, boolean setsProxy, boolean setsAcme, boolean preparesHost)
+            throws IOException {
+        ClusterPlan plan = plan(on ? ON : "node: leader", file);
+
+        assertThat(plan.steps().containsKey(ClusterStep.PROXY)).isEqualTo(setsProxy);
+        assertThat(plan.steps().containsKey(ClusterStep.ACME)).isEqualTo(setsAcme);
+        HostPlan added = plan.hosts().getLast();
+        assertThat(added.dependencies().contains("haproxy")).isEqualTo(preparesHost);
+        assertThat(added.rules().contains(new FirewallRule(FirewallRule.ANY, 443, "tcp")))
+                .isEqualTo(preparesHost);
+    }
+
+    @Test
+    void warnsAboutAnotherProgramOnItsPort() throws IOException {
+        assertThat(plan(ON + ", ports: {443/tcp: nginx, 80/tcp: haproxy}", "proxy: true")
+                        .warnings())
+                .filteredOn(warning -> warning.contains("proxy"))
+                .singleElement()
+                .asString()
+                .startsWith("oak: port 443 is in use by nginx");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            haproxy                | expected true, false or a mapping
+            {http-port: 443}       | cannot share port 443
+            {https-port: 0}        | https-port
+            {lan-subnets: [vpn]}   | invalid LAN subnet
+            {acme: {provider: x}}  | provider
+            """)
+    void rejectsInvalidSettings(String value, String message) {
+        assertThatThrownBy(() -> plan("", "proxy: " + value)).hasMessageContaining(message);
+    }
+
+    private ClusterPlan plan(String manager, String file) throws IOException {
+        return new PlanScenario(directory)
+                .host("oak", "role: manager", manager)
+                .host("elm", "", "missingPackages: [haproxy], firewall: ufw")
+                .plan(file);
+    }
+}

@@ -1,0 +1,63 @@
+package io.skep.e2e.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.DebianHost;
+import io.skep.e2e.lab.DebianLab;
+import io.skep.e2e.lab.ProvisionedLab;
+import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/** Tests {@code proxy} in {@code cluster.yaml} on a host without HAProxy. */
+@Tag("privileged")
+@EnabledIfSystemProperty(
+        named = "skep.proxy.faults",
+        matches = "true",
+        disabledReason = "bin/test --long proxy-faults runs it")
+final class ProxyApplyFaultsTest {
+    @Test
+    void applyInstallsStartsAndStopsTheProxy() throws IOException {
+        try (DebianLab lab = new DebianLab("proxya")) {
+            DebianHost host = lab.addBare(1).getFirst();
+            moveHaproxyToARepository(host);
+            ProvisionedLab cluster = new ProvisionedLab(lab);
+            String entry = "address: " + host.name() + ", role: manager";
+            String packages = "--package " + DebianLab.packages();
+
+            cluster.write(
+                    "lan-domain: home\nproxy: {lan-subnets: [10.8.0.0/24], acme: {directory: 'https://localhost/acme'}}",
+                    entry);
+            assertThat(cluster.apply(0, packages)).contains("haproxy", "start the HTTPS proxy");
+            assertThat(host.shell("systemctl is-enabled haproxy").out()).contains("masked");
+            assertThat(host.shell("systemctl is-active haproxy").out()).contains("inactive");
+            cluster.docker(
+                    "service create -d --no-resolve-image --replicas 0 -l io.skep.proxy.host=a.home -l io.skep.proxy.port=80 bb:1");
+            ProxyLab.awaitOutput(
+                    "the service is down",
+                    () -> host.shell("curl -skm 10 --connect-to ::" + host.address() + ": https://a.home"));
+            assertThat(cluster.run(0, "skep cluster plan " + packages))
+                    .containsIgnoringCase("no changes")
+                    .doesNotContain("in use");
+
+            cluster.write("lan-domain: home\nproxy: false", entry);
+            cluster.apply(0, packages);
+            ProxyLab.awaitOutput("closed", () -> host.shell("ss -Hltn sport = :443 | grep . || echo closed"));
+        }
+    }
+
+    private static void moveHaproxyToARepository(DebianHost host) {
+        Shell.run("env", "-C", host.directory().toString(), "apt-get", "download", "haproxy")
+                .expect();
+        host.shell("""
+                dpkg --purge haproxy
+                install -D -m 644 haproxy_*.deb /srv/apt/haproxy.deb
+                cd /srv/apt
+                { dpkg-deb --field haproxy.deb; stat --printf 'Filename: ./%n\\nSize: %s\\n' haproxy.deb; } >Packages
+                echo "SHA256: $(sha256sum haproxy.deb | cut -c -64)" >>Packages
+                echo 'deb [trusted=yes] file:/srv/apt ./' >/etc/apt/sources.list
+                """).expect();
+    }
+}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonTree;
 import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.LabHost;
 import io.skep.http.JsonText;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,14 +15,17 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Drives a real Chromium through WebDriver over plain HTTP. It uses only the keyboard. */
@@ -71,7 +75,27 @@ final class Browser implements AutoCloseable {
     private final String session;
 
     /** @param profile the directory for all that the browser writes */
-    Browser(Path profile, String... moreFlags) throws IOException {
+    Browser(Path profile) throws IOException {
+        this(profile, Map.of(), List.of());
+    }
+
+    /**
+     * Starts a browser in a host's network namespace. Chromium aborts its HTTP/2 requests whenever an interface
+     * changes, as other labs' interfaces do in this machine's namespace.
+     */
+    static Browser on(LabHost host, Path profile, String... flags) throws IOException {
+        Path launcher = Files.writeString(
+                profile.resolve("chromium"),
+                "#!/bin/sh\nexec nsenter --net=/run/netns/" + host.name() + " chromium \"$@\"\n");
+        Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+        return new Browser(
+                profile,
+                Map.of("binary", launcher.toString()),
+                Stream.concat(Stream.of("--remote-debugging-pipe"), Stream.of(flags))
+                        .toList());
+    }
+
+    private Browser(Path profile, Map<String, String> moreOptions, List<String> moreFlags) throws IOException {
         driver = new ProcessBuilder("chromedriver", "--port=0")
                 .redirectErrorStream(true)
                 .start();
@@ -83,10 +107,12 @@ final class Browser implements AutoCloseable {
         }
         String server = "http://127.0.0.1:" + port.group(1) + "/session";
         List<String> flags = new ArrayList<>(FLAGS);
-        flags.addAll(List.of(moreFlags));
+        flags.addAll(moreFlags);
         flags.add("--user-data-dir=" + profile);
+        Map<String, Object> options = new HashMap<>(moreOptions);
+        options.put("args", flags);
         Map<String, ?> capabilities =
-                Map.of("goog:chromeOptions", Map.of("args", flags), "goog:loggingPrefs", Map.of("browser", "SEVERE"));
+                Map.of("goog:chromeOptions", options, "goog:loggingPrefs", Map.of("browser", "SEVERE"));
         Object created = send("POST", server, Map.of("capabilities", Map.of("alwaysMatch", capabilities)));
         session = server + "/" + ((Map<?, ?>) Objects.requireNonNull(created)).get("sessionId");
     }

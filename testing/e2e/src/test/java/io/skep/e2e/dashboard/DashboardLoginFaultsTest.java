@@ -50,14 +50,14 @@ class DashboardLoginFaultsTest {
         cluster.createApp("photos", "photos.home,photos.example.org", "--constraint=node.hostname==" + manager.name());
         assertThat(listener(manager)).isEmpty();
         manager.skep("dashboard", "up", "skep.home").expect();
-        lab.hosts().forEach(host -> ProxyLab.awaitOutput("pid=", () -> sockets(host)));
+        managers().forEach(host -> ProxyLab.awaitOutput("pid=", () -> sockets(host)));
         PasskeyLogin.check(cluster, manager.address(), "photos.home");
-        assertThat(lab.hosts().stream()
+        assertThat(managers().stream()
                         .map(host -> host.skep("access", "log").expect())
                         .collect(Collectors.joining()))
                 .contains(
                         "dashboard:anna",
-                        lab.gateway(),
+                        lab.host(PasskeyLogin.BROWSER_HOST).address(),
                         "/login/register",
                         "/login/passkey",
                         "/login/logout",
@@ -81,7 +81,7 @@ class DashboardLoginFaultsTest {
 
         manager.restart();
         ProxyLab.awaitOutput("no longer serve", () -> manager.skep("dashboard", "down"));
-        lab.hosts()
+        managers()
                 .forEach(host -> Await.untilEquals("the process has exited", LabSwarm.SOON, "", () -> listener(host)));
     }
 
@@ -141,7 +141,7 @@ class DashboardLoginFaultsTest {
 
     /** Ends without a quorum. */
     private void sessionSurvivesFailures(Browser browser) {
-        for (LabHost host : lab.hosts()) {
+        for (LabHost host : managers()) {
             String pid = listener(host);
             host.exec("kill", "-KILL", pid).expect();
             Await.until(
@@ -156,6 +156,10 @@ class DashboardLoginFaultsTest {
         awaitStatus(browser);
         lab.host(2).kill();
         awaitStatus(browser);
+    }
+
+    private List<LabHost> managers() {
+        return List.of(lab.host(1), lab.host(2), lab.host(3));
     }
 
     private static void awaitStatus(Browser browser) {

@@ -12,6 +12,9 @@ import java.util.stream.Stream;
 public final class PasskeyLogin {
     static final String ORIGIN = "https://skep.home";
 
+    /** The number of the host, without an engine, that {@link #check} adds for the browser. */
+    static final int BROWSER_HOST = 9;
+
     private PasskeyLogin() {}
 
     /**
@@ -22,6 +25,7 @@ public final class PasskeyLogin {
      */
     public static void check(ProxyLab cluster, String address, String name) throws IOException, InterruptedException {
         LabHost manager = cluster.manager();
+        cluster.lab().add(BROWSER_HOST);
         manager.skep("dashboard", "up", "skep.home").expect();
         try (Browser browser = browser(cluster, address)) {
             awaitServed(cluster, address);
@@ -46,7 +50,8 @@ public final class PasskeyLogin {
 
     /** Chromium has no flag that adds a root certificate; {@link #awaitServed} verifies the chain. */
     static Browser browser(ProxyLab cluster, String address) throws IOException {
-        Browser browser = new Browser(
+        Browser browser = Browser.on(
+                cluster.lab().host(BROWSER_HOST),
                 Files.createTempDirectory(cluster.lab().state(), "browser"),
                 "--host-resolver-rules=MAP *.home " + address + ", MAP * ~NOTFOUND",
                 "--no-proxy-server",

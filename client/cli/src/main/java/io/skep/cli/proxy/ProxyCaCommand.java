@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "ca",
         description = "Print the root certificate for LAN names, to import into your devices.",
-        footer = "skep proxy ca > skep-lan.crt",
+        footer = "skep proxy ca",
         mixinStandardHelpOptions = true)
 final class ProxyCaCommand implements Callable<Integer> {
     private final CommandContext terminal;

@@ -205,10 +205,14 @@ final class FloatingAddressService implements AutoCloseable {
             return current;
         }
         withdraw();
-        current = AddressCandidate.start(link, () -> hasQuorum, this::wake);
+        current = AddressCandidate.start(link, () -> hasQuorum, this::hasProxy, this::wake);
         candidate = current;
         retryNanos = System.nanoTime() + RETRY.toNanos();
         return current;
+    }
+
+    private boolean hasProxy() {
+        return settings.proxy() != null && settings.proxy().isServing();
     }
 
     private void withdraw() {

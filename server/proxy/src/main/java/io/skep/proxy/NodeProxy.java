@@ -63,6 +63,7 @@ public final class NodeProxy implements AutoCloseable {
     private volatile ProxyConfig desired = OFF;
     private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
     private volatile @Nullable Thread thread;
+    private volatile boolean serving;
     private boolean closed;
 
     // Only the thread uses these, once it has started.
@@ -111,6 +112,11 @@ public final class NodeProxy implements AutoCloseable {
     public void setLanAddresses(Supplier<List<InetAddress>> addresses) {
         lanAddresses = addresses;
         wakes.offer(true);
+    }
+
+    /** Returns whether HAProxy was running and up to date at the last check, apart from rejected certificates. */
+    public boolean isServing() {
+        return serving;
     }
 
     /** Applies a configuration in the background. */
@@ -187,12 +193,15 @@ public final class NodeProxy implements AutoCloseable {
     private boolean reconcile(ProxyConfig config) throws InterruptedException {
         try {
             if (config.equals(OFF)) {
+                serving = false;
                 remove();
                 return true;
             }
             report(run(config));
-            return process.pid().isPresent();
+            serving = process.pid().isPresent();
+            return serving;
         } catch (IOException | RuntimeException e) {
+            serving = false;
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }

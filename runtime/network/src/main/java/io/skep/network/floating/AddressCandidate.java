@@ -33,19 +33,23 @@ public final class AddressCandidate implements AutoCloseable {
     private volatile State state = new State(false, "", "");
     private boolean closed;
 
-    private AddressCandidate(FloatingLink link, BooleanSupplier hasQuorum, Runnable changed) throws IOException {
+    private AddressCandidate(FloatingLink link, BooleanSupplier hasQuorum, BooleanSupplier hasProxy, Runnable changed)
+            throws IOException {
         this.link = link;
         this.changed = changed;
         this.socket = new ArpSocket(link);
         // After a partition, the side with the quorum is the likelier one to have the clients' connections.
-        IntSupplier rank = () -> (hasQuorum.getAsBoolean() ? 0 : 2) + (link.wireless() ? 1 : 0);
+        IntSupplier rank = () -> (hasProxy.getAsBoolean() ? 0 : AddressElection.RANK_WITHOUT_PROXY)
+                + (hasQuorum.getAsBoolean() ? 0 : 2)
+                + (link.wireless() ? 1 : 0);
         this.election = new AddressElection(link.macAddress(), rank, new KernelEffects(), nowMillis());
     }
 
-    /** Joins the election. {@code changed} is called when the state changes; neither callback may block. */
-    public static AddressCandidate start(FloatingLink link, BooleanSupplier hasQuorum, Runnable changed)
+    /** Joins the election. {@code changed} is called when the state changes; no callback may block. */
+    public static AddressCandidate start(
+            FloatingLink link, BooleanSupplier hasQuorum, BooleanSupplier hasProxy, Runnable changed)
             throws IOException {
-        AddressCandidate candidate = new AddressCandidate(link, hasQuorum, changed);
+        AddressCandidate candidate = new AddressCandidate(link, hasQuorum, hasProxy, changed);
         Thread.ofPlatform().daemon().name("floating-address").start(candidate::run);
         return candidate;
     }

@@ -9,13 +9,23 @@ import java.util.function.IntSupplier;
  *
  * <p>The holder renews the address and announces it every second. When the announcements stop, the others probe, and
  * the one with the best rank takes the address if no host responds. The kernel of a dead or frozen daemon responds
- * until the address expires there. A holder is never preempted, except by a better one after a partition.
+ * until the address expires there. A holder is never preempted, except by a better one after a partition. One without a
+ * working proxy hands over to a candidate that has one, and that says so by probing after each announcement.
  *
  * <p>Deterministic, and not thread-safe. Times are from a monotonic clock. Pass all waiting messages to
  * {@link #receive} before calling {@link #tick}.
  */
 public final class AddressElection {
     public static final int LIFETIME_SECONDS = 5;
+
+    /**
+     * Added to the rank of a candidate without a working proxy, so to all while the proxy is off. Other ranks are
+     * lower.
+     */
+    static final int RANK_WITHOUT_PROXY = 4;
+
+    /** A handover breaks connections, so it waits out a proxy that is only starting. */
+    private static final long HANDOVER_MILLIS = 10_000;
 
     /** Shorter than the lifetime, so that a late renewal cannot bring back an expired address. */
     private static final long RENEWABLE_MILLIS = LIFETIME_SECONDS * 1000L - 500;
@@ -57,6 +67,10 @@ public final class AddressElection {
 
     private long userFirstSeenMillis;
     private long userLastSeenMillis;
+
+    // The latest unbroken series of probes from candidates with a proxy, while this holder had none.
+    private long offerFirstSeenMillis;
+    private long offerExpiryMillis = Long.MIN_VALUE;
 
     public AddressElection(String macAddress, IntSupplier rank, Effects effects, long nowMillis) {
         this.macAddress = macAddress;
@@ -109,11 +123,32 @@ public final class AddressElection {
             } else if (message.type() == MessageType.ANNOUNCE || message.type() == MessageType.RELEASE) {
                 // Clients may have learned the other holder's MAC address.
                 send(MessageType.ANNOUNCE);
+            } else if (message.type() == MessageType.PROBE && hasProxy(message.rank()) && !hasProxy(rank.getAsInt())) {
+                considerHandover(nowMillis);
             }
         } else if (message.type() == MessageType.RELEASE) {
             probesLeft = PROBES_AFTER_RELEASE;
             deadlineMillis = nowMillis;
         } else if (message.type() != MessageType.PROBE || outranked) {
+            standBy(nowMillis);
+            if (message.type() == MessageType.ANNOUNCE && !hasProxy(message.rank()) && hasProxy(rank.getAsInt())) {
+                send(MessageType.PROBE);
+            }
+        }
+    }
+
+    private static boolean hasProxy(int rank) {
+        return rank < RANK_WITHOUT_PROXY;
+    }
+
+    private void considerHandover(long nowMillis) {
+        if (nowMillis > offerExpiryMillis) {
+            offerFirstSeenMillis = nowMillis;
+        }
+        offerExpiryMillis = nowMillis + RENEW_MILLIS + SILENCE_MILLIS;
+        // No candidate takes an address that another device uses.
+        if (nowMillis - offerFirstSeenMillis >= HANDOVER_MILLIS && user.isEmpty()) {
+            release();
             standBy(nowMillis);
         }
     }

@@ -7,6 +7,7 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
+import io.skep.wire.PrivateCa;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxySpec;
@@ -42,13 +43,20 @@ public final class RouteTable {
     private final Map<String, List<ProxyRoute>> byHost = new TreeMap<>();
     private final List<Conflict> conflicts = new ArrayList<>();
 
-    private RouteTable(ProxySettings settings) {
+    /** Each LAN domain leaves a private CA behind. A change of the domain must not make the old names public. */
+    private final List<PrivateCa> privateCas;
+
+    private RouteTable(ProxySettings settings, List<PrivateCa> privateCas) {
+        this.privateCas = privateCas;
         this.settings = settings;
     }
 
     public static RouteTable of(ClusterState state) {
         ProxySettings settings = settings(state);
-        RouteTable table = new RouteTable(settings);
+        Cluster cluster = state.cluster();
+        RouteTable table = new RouteTable(
+                settings,
+                cluster == null ? List.of() : cluster.getProxyIssuers().getPrivateCasList());
         if (!settings.getEnabled()) {
             return table;
         }
@@ -90,7 +98,7 @@ public final class RouteTable {
         ProxySpec proxy = service.getSpec().getProxy();
         for (String host : proxy.getHostsList()) {
             boolean lanOnly = proxy.getClients() == ProxySpec.Clients.BY_NAME
-                    ? isLanName(host)
+                    ? isOrWasLanName(host)
                     : proxy.getClients() != ProxySpec.Clients.PUBLIC;
             add(ProxyRoute.newBuilder()
                     .setHost(host)
@@ -144,6 +152,11 @@ public final class RouteTable {
 
     public boolean isLanName(String host) {
         return ProxySyntax.isUnder(host, settings.getLanDomain());
+    }
+
+    private boolean isOrWasLanName(String host) {
+        return isLanName(host)
+                || privateCas.stream().anyMatch(authority -> ProxySyntax.isUnder(host, authority.getDomain()));
     }
 
     /** Returns {@code photos} for {@code photos.home}, or the empty string for a name outside the LAN domain. */

@@ -18,10 +18,12 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Network;
+import io.skep.wire.PrivateCa;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateProxy;
+import io.skep.wire.UpdateProxyCertificates;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateStatus;
 import java.time.Duration;
@@ -62,6 +64,20 @@ final class ProxyRoutesTest {
                         "shop.home/api shop_api",
                         "shop.home shop_web lan",
                         "shop.nothome shop_web");
+    }
+
+    @Test
+    void namesUnderAFormerLanDomainStayPrivate() {
+        up();
+        leader.run(command()
+                .setUpdateProxyCertificates(UpdateProxyCertificates.newBuilder()
+                        .setAddPrivateCa(PrivateCa.newBuilder().setDomain("home"))));
+        deploy(spec("shop_web", "shop.home shop.org"));
+
+        leader.run(command()
+                .setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true).setLanDomain("lan")));
+
+        assertThat(routes()).containsExactly("shop.home shop_web lan", "shop.org shop_web");
     }
 
     @Test

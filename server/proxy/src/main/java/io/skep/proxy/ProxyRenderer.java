@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +31,9 @@ final class ProxyRenderer {
     private static final Pattern THUMBPRINT = Pattern.compile("[A-Za-z0-9_-]+");
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9a-fA-F.:]+");
     private static final int HTTPS_PORT_DEFAULT = 443;
+
+    /** This many of the longest names fit into a runtime command. A wildcard with more is loaded several times. */
+    private static final int NAMES_PER_CERTIFICATE = 50;
 
     private ProxyRenderer() {}
 
@@ -60,8 +64,7 @@ final class ProxyRenderer {
                 files,
                 Map.of("routes.map", routes(config, backends), "lan.map", lan, "acme.map", acme),
                 config.getCertificatesList().stream()
-                        .map(ProxyRenderer::certificate)
-                        .filter(certificate -> !certificate.names().isEmpty())
+                        .flatMap(ProxyRenderer::certificates)
                         .toList());
     }
 
@@ -86,17 +89,16 @@ final class ProxyRenderer {
         return routes;
     }
 
-    private static HaproxySetup.Certificate certificate(ServedCertificate served) {
+    private static Stream<HaproxySetup.Certificate> certificates(ServedCertificate served) {
         // An empty line would end the payload of a runtime command.
         String pem = Stream.of(served.getChainPem(), served.getKeyPem())
                 .flatMap(String::lines)
                 .filter(line -> !line.isBlank() && line.indexOf('\0') < 0)
                 .collect(Collectors.joining("\n", "", "\n"));
-        return new HaproxySetup.Certificate(
-                served.getNamesList().stream()
-                        .filter(name -> ProxySyntax.isDomain(name.startsWith("*.") ? name.substring(2) : name))
-                        .toList(),
-                pem);
+        return served.getNamesList().stream()
+                .filter(name -> ProxySyntax.isDomain(name.startsWith("*.") ? name.substring(2) : name))
+                .gather(Gatherers.windowFixed(NAMES_PER_CERTIFICATE))
+                .map(names -> new HaproxySetup.Certificate(names, pem));
     }
 
     /** Returns the server lines for the managers' dashboards, and adds the files that they name. */

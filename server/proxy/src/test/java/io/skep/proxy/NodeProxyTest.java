@@ -12,6 +12,9 @@ import io.skep.wire.ServedCertificate;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ServerSocket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,6 +67,7 @@ class NodeProxyTest {
     @AfterEach
     void stop() throws Exception {
         proxy.shutDown();
+        assertThat(proxy.isServing()).isFalse();
         assertThat(directory).doesNotExist();
         assertThat(curl("http://a.home")).isEqualTo(FAILED);
     }
@@ -78,7 +82,10 @@ class NodeProxyTest {
         assertThat(curl("https://B.home/api")).startsWith("503 Service Unavailable");
         assertThat(curl("https://b.home/api/x?y")).endsWith("503");
         assertThat(curl("https://b.home/apix")).endsWith("404");
-        assertThat(curl("https://b.home/api/%2e./x")).endsWith("400");
+        for (String escape : List.of("%2e./x", "..%2Fx", "a%2f..%2f..", "..\\x", "..%5cx")) {
+            assertThat(curl("https://b.home/api/" + escape)).as(escape).endsWith("400");
+        }
+        assertThat(curl("https://b.home/api/a%2Fb..c")).endsWith("503");
         assertThat(curl("https://b.home/x", "--http1.1", "-HHost: b.home/api")).endsWith("400");
         assertThat(curl("http://c.org/.well-known/acme-challenge/a-B_1")).isEqualTo("a-B_1.print200");
         assertThat(curl("http://b.home:81/x?y", "-i")).contains(" 308 ", "https://b.home:" + https + "/x?y");
@@ -140,7 +147,9 @@ class NodeProxyTest {
         try (ServerSocket _ = new ServerSocket(https)) {
             proxy.update(config.build());
             await("port " + https + " is in use", this::problems);
+            assertThat(proxy.isServing()).isFalse();
         }
+        await("true", () -> String.valueOf(proxy.isServing()));
         await("308", () -> curl("http://a.home"));
         await("[]", () -> conditions.all().toString());
     }
@@ -160,6 +169,38 @@ class NodeProxyTest {
         await("503", () -> curl("https://a.home/new"));
         assertThat(curl("https://a.home/[0-999]", "-w\n").lines().filter(line -> line.startsWith("503")))
                 .hasSize(1000);
+    }
+
+    @Test
+    void servesACertificateForMoreNamesThanFitInOneCommand() throws Exception {
+        ServedCertificate.Builder wildcard = certificate("first.example.org");
+        IntStream.range(0, 1000).forEach(i -> wildcard.addNames("app-" + i + ".example.org"));
+        config.addCertificates(wildcard);
+        serve("a.home");
+
+        assertThat(curl("https://first.example.org")).endsWith("404");
+        assertThat(curl("https://app-999.example.org")).endsWith("404");
+    }
+
+    @Test
+    void matchesTheLongestPathAfterEachChange() throws Exception {
+        for (String path : List.of("/a", "/a/b/c", "", "/a/b", "/a-b", "/ab")) {
+            config.addRoutes(route("a.home", path));
+            serve("change-" + config.getRoutesCount() + ".home");
+            for (ProxyRoute route : config.getRoutesList()) {
+                String key = "a.home" + route.getPath() + "/";
+                assertThat(lookUp(key + "x/")).contains("key=\"" + key + "\"");
+            }
+        }
+    }
+
+    private String lookUp(String request) throws IOException {
+        try (SocketChannel channel =
+                SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(HaproxyProcess.SOCKET)))) {
+            Channels.newOutputStream(channel)
+                    .write(("get map routes.map " + request + "\n").getBytes(StandardCharsets.UTF_8));
+            return new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 
     private void serve(String name) throws Exception {

@@ -18,7 +18,8 @@ import org.bouncycastle.asn1.x509.GeneralName;
 
 /** Checks and re-encodes certificates for the proxy. One that OpenSSL rejects would block every reload of HAProxy. */
 public final class CheckedCertificates {
-    private static final int CHAIN_BYTES_MAX = 32 * 1024;
+    /** Nodes pass the chain and the key to HAProxy in one runtime command. */
+    private static final int PEM_BYTES_MAX = 15_000;
 
     private CheckedCertificates() {}
 
@@ -56,12 +57,13 @@ public final class CheckedCertificates {
             }
         }
         ByteString encoded = Certificates.encode(chain);
-        if (encoded.size() > CHAIN_BYTES_MAX) {
-            throw new CredentialException("the chain is larger than " + CHAIN_BYTES_MAX + " bytes");
+        ByteString encodedKey = ByteString.copyFromUtf8(PrivateKeys.encode(key));
+        if (encoded.size() + encodedKey.size() > PEM_BYTES_MAX) {
+            throw new CredentialException("the chain and the key are larger than " + PEM_BYTES_MAX + " bytes");
         }
         return ServerCertificate.newBuilder()
                 .setChain(encoded)
-                .setKey(ByteString.copyFromUtf8(PrivateKeys.encode(key)))
+                .setKey(encodedKey)
                 .setSerial(leaf.getSerialNumber().toString(16))
                 .setNotBefore(Times.of(leaf.getNotBefore().toInstant()))
                 .setNotAfter(Times.of(leaf.getNotAfter().toInstant()))

@@ -29,7 +29,12 @@ final class GlobalOptions {
     /** Adds the options to the top-level command, and to each group with a subcommand that connects to a daemon. */
     static void addToGroups(CommandLine skep) {
         skep.addMixin("daemon", new DaemonClient());
-        for (CommandLine group : skep.getSubcommands().values()) {
+        addToSubgroups(skep);
+    }
+
+    private static void addToSubgroups(CommandLine parent) {
+        for (CommandLine group : parent.getSubcommands().values()) {
+            addToSubgroups(group);
             if (!connects(group) && group.getSubcommands().values().stream().anyMatch(GlobalOptions::connects)) {
                 group.addMixin("daemon", new DaemonClient());
             }

@@ -3,7 +3,7 @@ package io.skep.agent.session;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ServedCertificate;
 import io.skep.wire.SessionMessage;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Rebuilds the proxy's configuration from the updates in session messages. It must see each message, in order. */
@@ -15,7 +15,7 @@ public final class ProxyConfigTracker {
         if (!message.hasProxy()) {
             config = ProxyConfig.getDefaultInstance();
         } else if (message.getProxy().hasConfig()) {
-            Map<String, ServedCertificate> known = new HashMap<>();
+            Map<String, ServedCertificate> known = new LinkedHashMap<>();
             config.getCertificatesList().forEach(certificate -> known.put(certificate.getId(), certificate));
             ProxyConfig update = message.getProxy().getConfig();
             ProxyConfig.Builder next = update.toBuilder().clearCertificates();

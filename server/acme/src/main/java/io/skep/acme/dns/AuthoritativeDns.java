@@ -67,7 +67,7 @@ public final class AuthoritativeDns {
                 // Such as an IPv6 address in a LAN without IPv6.
                 continue;
             }
-            confirmed = !records.isEmpty() && records.getFirst() instanceof CNAMERecord alias
+            confirmed = (!records.isEmpty() && records.getFirst() instanceof CNAMERecord alias)
                     ? aliasesLeft > 0 && isPublished(alias.getTarget(), value, aliasesLeft - 1)
                     : records.stream()
                             .anyMatch(record -> record instanceof TXTRecord text

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param running the systemd unit of each dockerd, or its process ID if it has no unit of its own
  * @param enabled the units that start a dockerd at boot or on a connection
  * @param besideSkep whether Skep has a socket of its own, so that both may run
+ * @param unfiltered whether the host forwards packets from the LAN to unpublished ports of Docker's containers
  */
-public record DockerPresence(List<String> running, List<String> enabled, boolean besideSkep) {
+public record DockerPresence(List<String> running, List<String> enabled, boolean besideSkep, boolean unfiltered) {
     /** Returns why Skep cannot have Docker's socket, with the fix, or null if it can. */
     public @Nullable String conflictWithSkep() {
         if (besideSkep || all().isEmpty()) {

@@ -100,7 +100,11 @@ final class FactLines {
                                     CanonicalAddress.of(word(rule, 0)), Integer.parseInt(word(rule, 1)), word(rule, 2)))
                             .collect(Collectors.toSet()),
                     Set.copyOf(all("running")),
-                    new DockerPresence(all("docker-running"), all("docker-enabled"), has("beside-docker")));
+                    new DockerPresence(
+                            all("docker-running"),
+                            all("docker-enabled"),
+                            has("beside-docker"),
+                            has("docker-unfiltered")));
         } catch (IllegalArgumentException e) {
             throw new IOException("failed to read the host's state: " + e.getMessage(), e);
         }

@@ -94,12 +94,22 @@ public final class ProxyPlanner {
                 });
     }
 
-    /** Reports the ports that other programs have. The proxy still works on the other hosts. */
+    /**
+     * Reports the ports that other programs have, and the workers on which the LAN can bypass the proxy. The proxy
+     * still works on the other hosts.
+     */
     List<String> warnings(Observation observed) {
         List<String> warnings = new ArrayList<>();
         ClusterFacts cluster = observed.cluster();
         boolean running = cluster != null && cluster.proxy().flag("Enabled");
+        boolean enabled = proxy == null ? running : proxy.enabled();
         observed.hosts().forEach((host, facts) -> {
+            if (enabled && !host.runsSkep() && facts.machine().docker().unfiltered()) {
+                warnings.add(
+                        host.name()
+                                + ": LAN hosts can reach its containers past the HTTPS proxy, because its FORWARD policy is ACCEPT;"
+                                + " upgrade Docker to 28 or later, or, unless the host forwards other traffic, run this at each boot: iptables -P FORWARD DROP");
+            }
             for (int port : ports(host, cluster)) {
                 String process = facts.machine().listeners().get(port + "/tcp");
                 if (process != null && !(running && facts.isMember() && process.equals("haproxy"))) {

@@ -73,6 +73,11 @@ grep -lsx dockerd /proc/[0-9]*/comm | while IFS=/ read -r _ _ pid _; do
     *) [ "$(systemctl show --value -p MainPID "$unit" 2>/dev/null)" = "$pid" ] || unit=$pid ;;
   esac
   echo "docker-running $unit"
+  # Since version 28, Docker drops packets for unpublished ports whatever the policy.
+  case $(iptables -w 2 -S 2>/dev/null | grep -E '^-P FORWARD|^-N DOCKER(-FORWARD)?$|^-A DOCKER ! -i .* -j DROP$') in
+    *DROP* | *DOCKER-FORWARD*) ;;
+    *ACCEPT*DOCKER) echo "docker-unfiltered yes" ;;
+  esac
 done
 {
   # A removed package leaves its init script enabled.

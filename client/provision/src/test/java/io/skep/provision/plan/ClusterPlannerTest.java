@@ -97,6 +97,7 @@ final class ClusterPlannerTest {
                                             .map(unit -> unit + ".service")
                                             .toList(),
                                     List.of(),
+                                    false,
                                     false)),
                     new DaemonFacts(
                             new DaemonFacts.Installation(build, "0.3.0", 0, "", false, false),

@@ -185,7 +185,11 @@ public final class PlanScenario {
                 host.text("firewall"),
                 Set.of(),
                 Set.copyOf(host.strings("running")),
-                new DockerPresence(host.strings("dockerd"), host.strings("enabled"), host.flag("beside")));
+                new DockerPresence(
+                        host.strings("dockerd"),
+                        host.strings("enabled"),
+                        host.flag("beside"),
+                        host.flag("unfiltered")));
     }
 
     private static List<MachineFacts.LinkSubnet> subnets(List<String> lines) {

@@ -70,6 +70,27 @@ final class ProxyPlannerTest {
         assertThatThrownBy(() -> plan("", "proxy: " + value)).hasMessageContaining(message);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            false | proxy: true  | docker | true  | 1
+            true  | ''           | docker | true  | 1
+            false | ''           | docker | true  | 0
+            true  | proxy: false | docker | true  | 0
+            true  | proxy: true  | docker | false | 0
+            true  | proxy: true  | skep   | true  | 0
+            """)
+    void warnsAboutADockerWorkerThatForwardsEverything(
+            boolean on, String file, String engine, boolean unfiltered, int warnings) throws IOException {
+        ClusterPlan plan = new PlanScenario(directory)
+                .host("oak", "role: manager", on ? ON : "node: leader")
+                .host("elm", "engine: " + engine, "node: worker, running: [docker], unfiltered: " + unfiltered)
+                .plan(file);
+
+        assertThat(plan.warnings())
+                .filteredOn(warning -> warning.matches("elm: .*iptables -P FORWARD DROP"))
+                .hasSize(warnings);
+    }
+
     private ClusterPlan plan(String manager, String file) throws IOException {
         return new PlanScenario(directory)
                 .host("oak", "role: manager", manager)

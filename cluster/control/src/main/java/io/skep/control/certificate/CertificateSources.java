@@ -5,7 +5,6 @@ import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AcmeSettings;
 import io.skep.wire.CertificateSource;
-import io.skep.wire.CertificateSource.Type;
 import io.skep.wire.Cluster;
 import io.skep.wire.PrivateCa;
 import io.skep.wire.ProxyCertificate;
@@ -63,16 +62,19 @@ public final class CertificateSources {
             Secret secret = secrets.find(name, ofHost).orElse(null);
             if (secret != null) {
                 // A wildcard's record is shared with other stacks.
-                return local(CertificateSecrets.scope(secret).isEmpty() ? name : host, Type.SECRET, secret.getId());
+                return local(
+                        CertificateSecrets.scope(secret).isEmpty() ? name : host,
+                        CertificateSource.Type.SECRET,
+                        secret.getId());
             }
         }
         AcmeSettings acme = issuers(state).getAcme();
         boolean underWildcard = acme.getWildcardsList().contains(wildcard);
         if (routes.isLanName(host) && !underWildcard) {
-            return local(host, Type.PRIVATE_CA, rootDigest);
+            return local(host, CertificateSource.Type.PRIVATE_CA, rootDigest);
         }
         if (!issuers(state).hasAcme()) {
-            return local(host, Type.NONE, "");
+            return local(host, CertificateSource.Type.NONE, "");
         }
         boolean dns = !acme.getDnsProvider().isEmpty()
                 && (underWildcard
@@ -80,16 +82,16 @@ public final class CertificateSources {
                         || ofHost.stream().allMatch(ProxyRoute::getLanOnly));
         return new CertificateNeed(
                 underWildcard ? wildcard : host,
-                source(Type.ACME, AcmeSettingsRules.directory(acme)),
+                source(CertificateSource.Type.ACME, AcmeSettingsRules.directory(acme)),
                 dns,
                 acmeConfiguration + dns);
     }
 
-    private static CertificateNeed local(String name, Type type, String id) {
+    private static CertificateNeed local(String name, CertificateSource.Type type, String id) {
         return new CertificateNeed(name, source(type, id), false, type.name());
     }
 
-    private static CertificateSource source(Type type, String id) {
+    private static CertificateSource source(CertificateSource.Type type, String id) {
         return CertificateSource.newBuilder().setType(type).setId(id).build();
     }
 

@@ -114,7 +114,7 @@ public final class ProxyStatus {
                 findings.add(warning(
                         Subject.of(node),
                         "its LAN domain is " + domain + ", but the proxy's is " + settings.getLanDomain()
-                                + ", so names under " + domain + " are not limited to LAN clients",
+                                + ", so new names under " + domain + " are not limited to LAN clients",
                         new Hint(
                                 "change lan-domain on the node, or the proxy's",
                                 "skep proxy up --lan-domain " + domain)));

@@ -221,7 +221,12 @@ public final class NodeLiveness implements Loop {
     public void observe(Event<?> event, ClusterState state) {
         Event<Cluster> cluster = event.as(Kind.CLUSTER);
         if (cluster != null && cluster.after() != null) {
+            Duration before = heartbeatPeriod;
             setPeriod(cluster.object());
+            // A longer period applies at once, because an upgrade raises it just before it stops the first daemon.
+            if (heartbeatPeriod.compareTo(before) > 0) {
+                restartGracePeriods(lastAct);
+            }
         }
         Event<Node> node = event.as(Kind.NODE);
         if (node == null) {
@@ -247,10 +252,7 @@ public final class NodeLiveness implements Loop {
         if (!leases.isEmpty() && now.isAfter(lastAct.plus(heartbeatPeriod.multipliedBy(STALLED_PERIODS)))) {
             Duration skipped = Duration.between(lastAct, now);
             downSince.replaceAll((_, since) -> since.plus(skipped));
-            Lease granted = newLease(now, GRACE_PERIODS);
-            for (Map<String, Lease> known : leases.values()) {
-                known.replaceAll((manager, lease) -> lease.orLater(granted));
-            }
+            restartGracePeriods(now);
         }
         justDown.forEach(id -> downSince.putIfAbsent(id, now));
         justDown.clear();
@@ -375,6 +377,13 @@ public final class NodeLiveness implements Loop {
 
     private static Instant earlier(Instant one, Instant other) {
         return one.isBefore(other) ? one : other;
+    }
+
+    private void restartGracePeriods(Instant from) {
+        Lease granted = newLease(from, GRACE_PERIODS);
+        for (Map<String, Lease> known : leases.values()) {
+            known.replaceAll((manager, lease) -> lease.orLater(granted));
+        }
     }
 
     private void setPeriod(Cluster cluster) {

@@ -258,6 +258,18 @@ class NodeLivenessTest {
         assertThat(state("w1")).isEqualTo(NodeStatus.State.DOWN);
     }
 
+    @Test
+    void aLongerHeartbeatAppliesBeforeTheNextReport() {
+        passWithReports(Duration.ofMinutes(1), "m1", "w1");
+        setHeartbeat(Duration.ofSeconds(30));
+        passWithReports(Duration.ofSeconds(59), "m2");
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.READY);
+        passWithReports(Duration.ofSeconds(30), "m2");
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.UNKNOWN);
+        passWithReports(Duration.ofSeconds(2), "m2");
+        assertThat(state("w1")).isEqualTo(NodeStatus.State.DOWN);
+    }
+
     private void setHeartbeat(Duration period) {
         leader.change(transaction -> {
             var cluster = ControlFixtures.cluster();

@@ -78,6 +78,8 @@ class ProxyFaultsTest {
                 cluster.rollOut("web", "--env-add=APP=web2");
                 assertThat(load.takeFailures()).as("new routes and an update").isEmpty();
 
+                // As in an upgrade. Otherwise a restart that takes over 4 s replaces the node's tasks.
+                survivor.docker("swarm", "update", "--dispatcher-heartbeat=30s").expect();
                 String pid = ProxyLab.haproxyPids(survivor);
                 survivor.kill();
                 survivor.restart();
@@ -86,6 +88,7 @@ class ProxyFaultsTest {
                 assertThat(load.takeFailures()).as("a restart").isEmpty();
                 assertThat(ProxyLab.haproxyPids(survivor)).isEqualTo(pid);
                 remote.assertEchoes();
+                survivor.docker("swarm", "update", "--dispatcher-heartbeat=5s").expect();
             }
 
             holder.disconnect();

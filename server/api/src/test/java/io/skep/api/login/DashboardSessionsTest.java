@@ -31,6 +31,7 @@ import io.skep.wire.DashboardLogin;
 import io.skep.wire.Node;
 import io.skep.wire.UpdateDashboardLogins;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -265,7 +266,7 @@ class DashboardSessionsTest {
     @Test
     void nodesDoNotGetTheServerKeyAndTheRouteIsForTheLan() {
         ClusterState state = cluster.localState();
-        assertThat(DashboardBackends.of(state).toByteString().toStringUtf8())
+        assertThat(DashboardBackends.of(state).toByteString().toString(StandardCharsets.ISO_8859_1))
                 .doesNotContain(
                         Objects.requireNonNull(DashboardBackends.keys(state)).getServerKeyPem());
         assertThat(RouteTable.of(state).routes().getFirst().getLanOnly()).isTrue();

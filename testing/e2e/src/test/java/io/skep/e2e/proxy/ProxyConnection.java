@@ -68,11 +68,12 @@ final class ProxyConnection implements AutoCloseable {
     }
 
     ProxyConnection upgradeToWebSocket() throws IOException {
-        var _ = request(
-                "GET /",
-                "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-                        + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n",
-                101);
+        var _ = request("GET /", """
+                Connection: Upgrade\r
+                Upgrade: websocket\r
+                Sec-WebSocket-Version: 13\r
+                Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r
+                """, 101);
         return this;
     }
 

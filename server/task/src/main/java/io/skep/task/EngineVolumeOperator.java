@@ -68,7 +68,7 @@ final class EngineVolumeOperator implements VolumeOperator {
                         : new MoveTarget(operation, context, volumes, users);
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
             case JOB -> jobs.worker(operation, context, claims);
-            case KIND_NOT_SET ->
+            case PULL, CHECKPOINT, RESTORE_CHECKPOINT, DISCARD_CHECKPOINT, KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
                 };

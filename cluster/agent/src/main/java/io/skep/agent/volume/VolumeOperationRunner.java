@@ -164,7 +164,11 @@ public final class VolumeOperationRunner {
                     .report(
                             report.toBuilder()
                                     .setOperationId(operation.getId())
-                                    .setVolume(operation.getVolumes(0).getName())
+                                    .setVolume(
+                                            operation.getVolumesCount() == 0
+                                                    ? ""
+                                                    : operation.getVolumes(0).getName())
+                                    .setStack(operation.getStack())
                                     .build(),
                             new StreamObserver<>() {
                                 @Override

@@ -1,5 +1,6 @@
 package io.skep.acme;
 
+import io.skep.common.ChildJvm;
 import io.skep.acme.client.AcmeClientMain;
 import io.skep.wire.AcmeRequest;
 import io.skep.wire.AcmeSettings;
@@ -58,21 +59,7 @@ final class AcmeProcess implements AutoCloseable {
         }
         stop();
         settings = wanted;
-        process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx64m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:-UsePerfData",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-XX:+DisplayVMOutputToStderr",
-                        "-Xlog:disable",
-                        "--enable-native-access=ALL-UNNAMED",
-                        "--sun-misc-unsafe-memory-access=allow",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        AcmeClientMain.class.getName())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
+        process = ChildJvm.builder(AcmeClientMain.class.getName(), 64)
                 .start();
         return process;
     }

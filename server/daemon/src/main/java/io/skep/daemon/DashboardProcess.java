@@ -2,6 +2,7 @@ package io.skep.daemon;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.common.ChildJvm;
 import io.skep.api.ApiServer;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
@@ -36,22 +37,6 @@ final class DashboardProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DashboardProcess.class);
     private static final String MAIN_CLASS = "io.skep.dashboard.HostedDashboard";
     private static final int RETRY_SECONDS_MAX = 60;
-    private static final List<String> JVM_FLAGS = List.of(
-            "-XX:+UseSerialGC",
-            "-Xms8m",
-            "-Xmx128m",
-            "-XX:TieredStopAtLevel=1",
-            "-XX:-UsePerfData",
-            "-XX:+ExitOnOutOfMemoryError",
-            "-Xlog:disable",
-            "-Dio.netty.noUnsafe=true",
-            "-Dio.netty.jfr.enabled=false",
-            // The garbage collector then frees all buffers, however a connection ends.
-            "-Dio.netty.allocator.type=unpooled",
-            "-Dio.netty.noPreferDirect=true",
-            "-Dio.netty.leakDetection.level=disabled",
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow");
 
     private record Settings(DashboardSite site, DashboardKeys keys) {}
 
@@ -119,12 +104,7 @@ final class DashboardProcess implements AutoCloseable {
      * @throws IOException if it did not become ready
      */
     private int run(Settings settings) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(JVM_FLAGS);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
-        Process process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
+        Process process = ChildJvm.builder(MAIN_CLASS, 128)
                 .start();
         try (Closeable _ = server.listenForDashboard(socket)) {
             process.getOutputStream().write((JsonText.compact(toJson(settings)) + "\n").getBytes(UTF_8));

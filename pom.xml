@@ -40,6 +40,9 @@
     <module>server/registry</module>
     <module>server/backup</module>
     <module>server/proxy</module>
+    <module>server/notify</module>
+    <module>server/image-update</module>
+    <module>server/follow</module>
     <module>server/node</module>
     <module>server/api</module>
     <module>server/daemon</module>
@@ -162,6 +165,21 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>acme</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>notify</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>image-update</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>follow</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -5,12 +5,16 @@ import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Config;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.ImageWatch;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
+import io.skep.wire.NotificationChannel;
 import io.skep.wire.ProxyCertificate;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
@@ -43,6 +47,10 @@ public final class ClusterState {
             ObjectTable.empty(Kind.VOLUME),
             ObjectTable.empty(Kind.PROXY_CERTIFICATE),
             ObjectTable.empty(Kind.DASHBOARD_LOGIN),
+            ObjectTable.empty(Kind.NOTIFICATION_CHANNEL),
+            ObjectTable.empty(Kind.STACK_UPDATE),
+            ObjectTable.empty(Kind.IMAGE_WATCH),
+            ObjectTable.empty(Kind.FOLLOWED_STACK),
             HashTrie.empty(),
             HashTrie.empty(),
             HashTrie.empty(),
@@ -61,6 +69,10 @@ public final class ClusterState {
     private final ObjectTable<VolumeRecord> volumes;
     private final ObjectTable<ProxyCertificate> proxyCertificates;
     private final ObjectTable<DashboardLogin> dashboardLogins;
+    private final ObjectTable<NotificationChannel> notificationChannels;
+    private final ObjectTable<StackUpdate> stackUpdates;
+    private final ObjectTable<ImageWatch> imageWatches;
+    private final ObjectTable<FollowedStack> followedStacks;
     /** The task IDs of each service. It holds IDs because a task changes more often than its service or node. */
     private final HashTrie<HashTrie<String>> tasksByService;
 
@@ -84,6 +96,10 @@ public final class ClusterState {
             ObjectTable<VolumeRecord> volumes,
             ObjectTable<ProxyCertificate> proxyCertificates,
             ObjectTable<DashboardLogin> dashboardLogins,
+            ObjectTable<NotificationChannel> notificationChannels,
+            ObjectTable<StackUpdate> stackUpdates,
+            ObjectTable<ImageWatch> imageWatches,
+            ObjectTable<FollowedStack> followedStacks,
             HashTrie<HashTrie<String>> tasksByService,
             HashTrie<HashTrie<String>> tasksByNode,
             HashTrie<HashTrie<String>> tasksByVolume,
@@ -101,6 +117,10 @@ public final class ClusterState {
         this.volumes = volumes;
         this.proxyCertificates = proxyCertificates;
         this.dashboardLogins = dashboardLogins;
+        this.notificationChannels = notificationChannels;
+        this.stackUpdates = stackUpdates;
+        this.imageWatches = imageWatches;
+        this.followedStacks = followedStacks;
         this.tasksByService = tasksByService;
         this.tasksByNode = tasksByNode;
         this.tasksByVolume = tasksByVolume;
@@ -162,6 +182,22 @@ public final class ClusterState {
 
     public ObjectTable<DashboardLogin> dashboardLogins() {
         return dashboardLogins;
+    }
+
+    public ObjectTable<NotificationChannel> notificationChannels() {
+        return notificationChannels;
+    }
+
+    public ObjectTable<StackUpdate> stackUpdates() {
+        return stackUpdates;
+    }
+
+    public ObjectTable<ImageWatch> imageWatches() {
+        return imageWatches;
+    }
+
+    public ObjectTable<FollowedStack> followedStacks() {
+        return followedStacks;
     }
 
     /** Returns the tasks that have a claim on a volume, including terminated ones, in no particular order. */
@@ -262,6 +298,10 @@ public final class ClusterState {
                     case OBJECT_KIND_VOLUME -> volumes;
                     case OBJECT_KIND_PROXY_CERTIFICATE -> proxyCertificates;
                     case OBJECT_KIND_DASHBOARD_LOGIN -> dashboardLogins;
+                    case OBJECT_KIND_NOTIFICATION_CHANNEL -> notificationChannels;
+                    case OBJECT_KIND_STACK_UPDATE -> stackUpdates;
+                    case OBJECT_KIND_IMAGE_WATCH -> imageWatches;
+                    case OBJECT_KIND_FOLLOWED_STACK -> followedStacks;
                     case OBJECT_KIND_UNKNOWN, UNRECOGNIZED ->
                         throw new IllegalArgumentException("no table for kind " + kind);
                 };
@@ -287,6 +327,10 @@ public final class ClusterState {
                 volumes.filteredBy(view),
                 proxyCertificates.filteredBy(view),
                 dashboardLogins.filteredBy(view),
+                notificationChannels.filteredBy(view),
+                stackUpdates.filteredBy(view),
+                imageWatches.filteredBy(view),
+                followedStacks.filteredBy(view),
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
@@ -326,6 +370,10 @@ public final class ClusterState {
                 replaced(volumes, Kind.VOLUME, kind, table),
                 replaced(proxyCertificates, Kind.PROXY_CERTIFICATE, kind, table),
                 replaced(dashboardLogins, Kind.DASHBOARD_LOGIN, kind, table),
+                replaced(notificationChannels, Kind.NOTIFICATION_CHANNEL, kind, table),
+                replaced(stackUpdates, Kind.STACK_UPDATE, kind, table),
+                replaced(imageWatches, Kind.IMAGE_WATCH, kind, table),
+                replaced(followedStacks, Kind.FOLLOWED_STACK, kind, table),
                 byService,
                 byNode,
                 byVolume,
@@ -350,6 +398,10 @@ public final class ClusterState {
                 volumes,
                 proxyCertificates,
                 dashboardLogins,
+                notificationChannels,
+                stackUpdates,
+                imageWatches,
+                followedStacks,
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
@@ -371,6 +423,10 @@ public final class ClusterState {
                 volumes,
                 proxyCertificates,
                 dashboardLogins,
+                notificationChannels,
+                stackUpdates,
+                imageWatches,
+                followedStacks,
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,

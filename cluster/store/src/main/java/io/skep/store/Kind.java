@@ -5,15 +5,19 @@ import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;
 import io.skep.wire.Config;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.ImageWatch;
 import io.skep.wire.LogChange;
 import io.skep.wire.Meta;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
+import io.skep.wire.NotificationChannel;
 import io.skep.wire.ObjectKind;
 import io.skep.wire.ProxyCertificate;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.VersionInfo;
 import io.skep.wire.VolumeRecord;
@@ -124,6 +128,43 @@ public final class Kind<T extends Message> {
             (login, meta) -> login.toBuilder().setMeta(meta).build(),
             login -> LogChange.newBuilder().setDashboardLogin(login.toBuilder().clearMeta()));
 
+    public static final Kind<NotificationChannel> NOTIFICATION_CHANNEL = new Kind<>(
+            ObjectKind.OBJECT_KIND_NOTIFICATION_CHANNEL,
+            "notification channel",
+            NotificationChannel::getId,
+            channel -> "",
+            NotificationChannel::getMeta,
+            (channel, meta) -> channel.toBuilder().setMeta(meta).build(),
+            channel -> LogChange.newBuilder()
+                    .setNotificationChannel(channel.toBuilder().clearMeta()));
+
+    public static final Kind<StackUpdate> STACK_UPDATE = new Kind<>(
+            ObjectKind.OBJECT_KIND_STACK_UPDATE,
+            "stack update",
+            StackUpdate::getId,
+            update -> "",
+            StackUpdate::getMeta,
+            (update, meta) -> update.toBuilder().setMeta(meta).build(),
+            update -> LogChange.newBuilder().setStackUpdate(update.toBuilder().clearMeta()));
+
+    public static final Kind<ImageWatch> IMAGE_WATCH = new Kind<>(
+            ObjectKind.OBJECT_KIND_IMAGE_WATCH,
+            "image watch",
+            ImageWatch::getId,
+            watch -> "",
+            ImageWatch::getMeta,
+            (watch, meta) -> watch.toBuilder().setMeta(meta).build(),
+            watch -> LogChange.newBuilder().setImageWatch(watch.toBuilder().clearMeta()));
+
+    public static final Kind<FollowedStack> FOLLOWED_STACK = new Kind<>(
+            ObjectKind.OBJECT_KIND_FOLLOWED_STACK,
+            "followed stack",
+            FollowedStack::getId,
+            stack -> "",
+            FollowedStack::getMeta,
+            (stack, meta) -> stack.toBuilder().setMeta(meta).build(),
+            stack -> LogChange.newBuilder().setFollowedStack(stack.toBuilder().clearMeta()));
+
     /** All kinds, in snapshot order: a referenced kind precedes the kinds that refer to it. */
     public static final List<Kind<?>> ALL = List.of(
             CLUSTER,
@@ -136,7 +177,11 @@ public final class Kind<T extends Message> {
             REGISTRY_IMAGE,
             VOLUME,
             PROXY_CERTIFICATE,
-            DASHBOARD_LOGIN);
+            DASHBOARD_LOGIN,
+            NOTIFICATION_CHANNEL,
+            STACK_UPDATE,
+            IMAGE_WATCH,
+            FOLLOWED_STACK);
 
     private final ObjectKind wire;
     private final String label;

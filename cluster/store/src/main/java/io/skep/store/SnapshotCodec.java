@@ -114,6 +114,11 @@ final class SnapshotCodec {
             case VOLUME -> with(state, Kind.VOLUME, change.getVolume(), object);
             case PROXY_CERTIFICATE -> with(state, Kind.PROXY_CERTIFICATE, change.getProxyCertificate(), object);
             case DASHBOARD_LOGIN -> with(state, Kind.DASHBOARD_LOGIN, change.getDashboardLogin(), object);
+            case NOTIFICATION_CHANNEL ->
+                with(state, Kind.NOTIFICATION_CHANNEL, change.getNotificationChannel(), object);
+            case STACK_UPDATE -> with(state, Kind.STACK_UPDATE, change.getStackUpdate(), object);
+            case IMAGE_WATCH -> with(state, Kind.IMAGE_WATCH, change.getImageWatch(), object);
+            case FOLLOWED_STACK -> with(state, Kind.FOLLOWED_STACK, change.getFollowedStack(), object);
             case REMOVAL, FEATURE_LEVEL ->
                 throw new IOException("the snapshot contains a log change instead of an object");
             case KIND_NOT_SET -> {

@@ -256,6 +256,10 @@ public final class Transaction {
                 case VOLUME -> put(Kind.VOLUME, change.getVolume());
                 case PROXY_CERTIFICATE -> put(Kind.PROXY_CERTIFICATE, change.getProxyCertificate());
                 case DASHBOARD_LOGIN -> put(Kind.DASHBOARD_LOGIN, change.getDashboardLogin());
+                case NOTIFICATION_CHANNEL -> put(Kind.NOTIFICATION_CHANNEL, change.getNotificationChannel());
+                case STACK_UPDATE -> put(Kind.STACK_UPDATE, change.getStackUpdate());
+                case IMAGE_WATCH -> put(Kind.IMAGE_WATCH, change.getImageWatch());
+                case FOLLOWED_STACK -> put(Kind.FOLLOWED_STACK, change.getFollowedStack());
                 case REMOVAL ->
                     remove(
                             Kind.of(change.getRemoval().getKind()),

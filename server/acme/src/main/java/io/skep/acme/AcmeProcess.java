@@ -1,13 +1,12 @@
 package io.skep.acme;
 
-import io.skep.common.ChildJvm;
 import io.skep.acme.client.AcmeClientMain;
+import io.skep.common.ChildJvm;
 import io.skep.wire.AcmeRequest;
 import io.skep.wire.AcmeSettings;
 import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateOutcome;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -59,8 +58,7 @@ final class AcmeProcess implements AutoCloseable {
         }
         stop();
         settings = wanted;
-        process = ChildJvm.builder(AcmeClientMain.class.getName(), 64)
-                .start();
+        process = ChildJvm.builder(AcmeClientMain.class.getName(), 64).start();
         return process;
     }
 

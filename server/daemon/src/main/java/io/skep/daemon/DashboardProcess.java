@@ -2,8 +2,8 @@ package io.skep.daemon;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.ChildJvm;
 import io.skep.api.ApiServer;
+import io.skep.common.ChildJvm;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.control.login.DashboardBackends;
@@ -16,7 +16,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -104,8 +103,7 @@ final class DashboardProcess implements AutoCloseable {
      * @throws IOException if it did not become ready
      */
     private int run(Settings settings) throws IOException, InterruptedException {
-        Process process = ChildJvm.builder(MAIN_CLASS, 128)
-                .start();
+        Process process = ChildJvm.builder(MAIN_CLASS, 128).start();
         try (Closeable _ = server.listenForDashboard(socket)) {
             process.getOutputStream().write((JsonText.compact(toJson(settings)) + "\n").getBytes(UTF_8));
             process.getOutputStream().flush();

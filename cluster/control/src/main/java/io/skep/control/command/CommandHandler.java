@@ -108,6 +108,10 @@ public final class CommandHandler {
                 ProxyCertificateCommands.update(transaction, now, command.getUpdateProxyCertificates());
             case UPDATE_DASHBOARD_LOGINS ->
                 DashboardLoginCommands.update(transaction, now, command.getUpdateDashboardLogins());
+            case UPDATE_NOTIFICATIONS -> NotificationCommands.execute(transaction, now, command);
+            case CHANGE_STACK_UPDATE -> StackUpdateCommands.execute(transaction, now, command);
+            case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command);
+            case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
             case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,

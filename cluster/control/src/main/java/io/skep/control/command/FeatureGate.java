@@ -158,6 +158,10 @@ public final class FeatureGate {
                         : new Feature("a floating address", FeatureLevel.APPLICATIONS);
             case UPDATE_PROXY -> command.getUpdateProxy().getEnabled() ? PROXY : null;
             case UPDATE_PROXY_CERTIFICATES, UPDATE_DASHBOARD_LOGINS -> PROXY;
+            case UPDATE_NOTIFICATIONS -> new Feature("a notification channel", FeatureLevel.APPLICATIONS);
+            case CHANGE_STACK_UPDATE -> new Feature("a safe update", FeatureLevel.APPLICATIONS);
+            case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
+            case UPDATE_FOLLOWED_STACKS -> new Feature("deployment from git", FeatureLevel.APPLICATIONS);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
             case UPDATE_SERVICE ->

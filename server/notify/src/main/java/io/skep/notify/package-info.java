@@ -1,0 +1,5 @@
+/** Sends notifications. */
+@NullMarked
+package io.skep.notify;
+
+import org.jspecify.annotations.NullMarked;

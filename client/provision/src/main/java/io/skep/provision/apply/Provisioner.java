@@ -99,7 +99,8 @@ public final class Provisioner {
                 inventory.name(),
                 observed.clusterId(),
                 local.contexts());
-        StorageSection storage = inventory.storage();
+        plan = AutomationSetup.extend(plan, inventory.automation(), observed.cluster() == null ? null : hosts.manager().api(), options.prune());
+StorageSection storage = inventory.storage();
         return storage == null
                 ? plan
                 : ClusterStorage.observe(storage, hosts, plan).extendedPlan();
@@ -152,7 +153,10 @@ public final class Provisioner {
                     .forEach(warning -> progress.note("warning: " + warning));
             context = contexts.apply(plan, plan.hosts());
         }
-        new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
+        if (plan.steps().containsKey(ClusterStep.AUTOMATION)) {
+AutomationSetup.apply(inventory.automation(), hosts.manager().api(), options.prune(), progress, local.timeout());
+}
+new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
         return context;
     }
 

@@ -20,7 +20,7 @@ public record Inventory(
         String floatingAddress,
         @Nullable ProxySection proxy,
         @Nullable BackupTarget backup,
-        @Nullable StorageSection storage) {
+        @Nullable StorageSection storage, AutomationSections automation) {
     /**
      * The restic repository for backups.
      *

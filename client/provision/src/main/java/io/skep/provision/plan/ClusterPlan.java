@@ -34,6 +34,7 @@ public record ClusterPlan(
         PROXY,
         ACME,
         FLOATING_ADDRESS,
+AUTOMATION,
         SOCKET_ACCESS,
         CONTEXTS
     }
@@ -53,7 +54,7 @@ public record ClusterPlan(
         hosts.forEach(host ->
                 host.steps().values().forEach(step -> lines.add(host.host().name() + ": " + step)));
         removals.forEach(node -> lines.add(node.hostname() + ": drain and remove the node " + node.id()));
-        steps.values().forEach(step -> lines.add("cluster: " + step));
+        steps.values().stream().flatMap(String::lines).forEach(step -> lines.add("cluster: " + step));
         return lines;
     }
 }

@@ -37,7 +37,10 @@ final class ClusterPlanOptions {
                     + " cluster file, and those of this skep's release or build)")
     private List<Path> packages = new ArrayList<>();
 
-    @Option(names = "--prune", description = "Drain and remove the nodes that are not in the file; also remove unlisted notification channels, and unfollow unlisted stacks")
+    @Option(
+            names = "--prune",
+            description =
+                    "Drain and remove the nodes that are not in the file; also remove unlisted notification channels, and unfollow unlisted stacks")
     private boolean prune;
 
     @Option(

@@ -1,23 +1,25 @@
 package io.skep.provision.apply;
 
+import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
-import io.skep.provision.inventory.ApiSettings;
 import io.skep.http.ApiStatusException;
-import java.util.ArrayList;
+import io.skep.provision.inventory.ApiSettings;
 import io.skep.provision.inventory.AutomationSections;
 import io.skep.provision.plan.ClusterPlan;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import java.util.EnumMap;
+import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import java.io.IOException;
-import io.skep.common.JsonView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import io.skep.provision.plan.ClusterPlan.ClusterStep;
+
 /**
- * Plans and applies {@link AutomationSections}. The API never returns credentials, so a manager compares each entry in a dry run.
+ * Plans and applies {@link AutomationSections}. The API never returns credentials, so a manager compares each entry in
+ * a dry run.
  */
 final class AutomationSetup {
     private static final int FEATURE_LEVEL = 5;
@@ -43,9 +45,11 @@ final class AutomationSetup {
      *
      * @param manager null if no manager has a leader
      */
-    static ClusterPlan extend(ClusterPlan plan, AutomationSections wanted, @Nullable ApiClient manager, boolean prune) throws IOException {
+    static ClusterPlan extend(ClusterPlan plan, AutomationSections wanted, @Nullable ApiClient manager, boolean prune)
+            throws IOException {
         if (wanted.equals(new AutomationSections(null, null, null, null))
-                || (manager == null && plan.hosts().stream().anyMatch(host -> host.facts().isMember()))) {
+                || (manager == null
+                        && plan.hosts().stream().anyMatch(host -> host.facts().isMember()))) {
             return plan;
         }
         AutomationSetup setup = new AutomationSetup(manager != null && isSupported(manager) ? manager : null, prune);
@@ -55,14 +59,30 @@ final class AutomationSetup {
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
         steps.putAll(plan.steps());
         if (!setup.changes.isEmpty()) {
-            steps.put(ClusterStep.AUTOMATION, setup.changes.stream().map(Change::description).collect(Collectors.joining("\n")));
+            steps.put(
+                    ClusterStep.AUTOMATION,
+                    setup.changes.stream().map(Change::description).collect(Collectors.joining("\n")));
         }
-        return new ClusterPlan(plan.hosts(), plan.failed(), setup.problems, setup.warnings, steps, plan.removals(), plan.addressPool(), plan.contexts());
+        return new ClusterPlan(
+                plan.hosts(),
+                plan.failed(),
+                setup.problems,
+                setup.warnings,
+                steps,
+                plan.removals(),
+                plan.addressPool(),
+                plan.contexts());
     }
 
-    static void apply(AutomationSections wanted, ApiClient manager, boolean prune, ProvisionProgress progress, Duration timeout) throws IOException {
+    static void apply(
+            AutomationSections wanted, ApiClient manager, boolean prune, ProvisionProgress progress, Duration timeout)
+            throws IOException {
         // A node reports its new feature level a moment after its restart.
-        HostTasks.await(timeout, () -> isSupported(manager) ? "" : "a manager is too old for registry, notifications, updates and stacks; upgrade it with a newer package");
+        HostTasks.await(
+                timeout,
+                () -> isSupported(manager)
+                        ? ""
+                        : "a manager is too old for registry, notifications, updates and stacks; upgrade it with a newer package");
         AutomationSetup setup = new AutomationSetup(manager, prune);
         setup.compare(wanted);
         if (!setup.problems.isEmpty()) {
@@ -104,7 +124,9 @@ final class AutomationSetup {
         JsonView current = api == null ? JsonView.EMPTY : api.find(REGISTRY);
         if (current.flag("Enabled") != enabled) {
             long port = current.number("Port") == 0 ? REGISTRY_PORT : current.number("Port");
-            changes.add(new Change((enabled ? "start" : "stop") + " the cluster registry", ApiRequest.post(REGISTRY, Map.of("Enabled", enabled, "Port", port))));
+            changes.add(new Change(
+                    (enabled ? "start" : "stop") + " the cluster registry",
+                    ApiRequest.post(REGISTRY, Map.of("Enabled", enabled, "Port", port))));
         }
     }
 
@@ -115,7 +137,8 @@ final class AutomationSetup {
                 continue;
             }
             if (prune) {
-                changes.add(new Change("remove " + noun + name, ApiRequest.of("DELETE", path + "/" + ApiRequest.encode(name))));
+                changes.add(new Change(
+                        "remove " + noun + name, ApiRequest.of("DELETE", path + "/" + ApiRequest.encode(name))));
             } else {
                 warnings.add(noun + name + " is not in the file; add it, or remove it with skep cluster apply --prune");
             }
@@ -128,9 +151,14 @@ final class AutomationSetup {
     private void compareOne(String path, String subject, ApiSettings settings) throws IOException {
         Map<String, Object> request = settings.request();
         try {
-            String change = api == null ? "created" : api.send(ApiRequest.of("PUT", path + "?dryRun=true").withJson(request)).text("Change");
+            String change = api == null
+                    ? "created"
+                    : api.send(ApiRequest.of("PUT", path + "?dryRun=true").withJson(request))
+                            .text("Change");
             if (!change.equals("unchanged")) {
-                changes.add(new Change((change.equals("created") ? "add " : "change ") + subject, ApiRequest.of("PUT", path).withJson(request)));
+                changes.add(new Change(
+                        (change.equals("created") ? "add " : "change ") + subject,
+                        ApiRequest.of("PUT", path).withJson(request)));
             }
         } catch (ApiStatusException e) {
             problems.add(settings.position() + ": the cluster rejects " + subject + ": " + e.getMessage());

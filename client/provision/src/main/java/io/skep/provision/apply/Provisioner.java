@@ -99,8 +99,12 @@ public final class Provisioner {
                 inventory.name(),
                 observed.clusterId(),
                 local.contexts());
-        plan = AutomationSetup.extend(plan, inventory.automation(), observed.cluster() == null ? null : hosts.manager().api(), options.prune());
-StorageSection storage = inventory.storage();
+        plan = AutomationSetup.extend(
+                plan,
+                inventory.automation(),
+                observed.cluster() == null ? null : hosts.manager().api(),
+                options.prune());
+        StorageSection storage = inventory.storage();
         return storage == null
                 ? plan
                 : ClusterStorage.observe(storage, hosts, plan).extendedPlan();
@@ -154,9 +158,10 @@ StorageSection storage = inventory.storage();
             context = contexts.apply(plan, plan.hosts());
         }
         if (plan.steps().containsKey(ClusterStep.AUTOMATION)) {
-AutomationSetup.apply(inventory.automation(), hosts.manager().api(), options.prune(), progress, local.timeout());
-}
-new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
+            AutomationSetup.apply(
+                    inventory.automation(), hosts.manager().api(), options.prune(), progress, local.timeout());
+        }
+        new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
         return context;
     }
 

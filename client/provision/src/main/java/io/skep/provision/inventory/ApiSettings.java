@@ -1,30 +1,34 @@
 package io.skep.provision.inventory;
 
-import java.nio.file.AccessDeniedException;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.nio.charset.CharacterCodingException;
-import io.skep.common.DurationText;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.InvalidPathException;
-import io.skep.http.JsonText;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.NoSuchFileException;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
 import io.skep.certs.TextDecoder;
-import java.util.TreeMap;
-import java.util.function.UnaryOperator;
+import io.skep.common.DurationText;
+import io.skep.http.JsonText;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
 import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlValue.Mapping;
-/** A mapping of {@code cluster.yaml} as the body of an API request. The files that it names are read only by {@link #request}. */
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mapping of {@code cluster.yaml} as the body of an API request. The files that it names are read only by
+ * {@link #request}.
+ */
 public final class ApiSettings {
     private static final int FILE_BYTES_MAX = 256 << 10;
 
@@ -116,14 +120,24 @@ public final class ApiSettings {
             return this;
         }
         Map<String, ApiSettings> logins = new TreeMap<>();
-        for (Map.Entry<String, YamlValue.Member> host : value.asMapping(key).members().entrySet()) {
-            logins.put(host.getKey(), new ApiSettings(host.getValue().value().asMapping("a registry login"))
-                    .text("username", "username").lineFile("password-file", "password").checked("username", "password-file"));
+        for (Map.Entry<String, YamlValue.Member> host :
+                value.asMapping(key).members().entrySet()) {
+            logins.put(
+                    host.getKey(),
+                    new ApiSettings(host.getValue().value().asMapping("a registry login"))
+                            .text("username", "username")
+                            .lineFile("password-file", "password")
+                            .checked("username", "password-file"));
         }
         fields.put(field, () -> {
             Map<String, String> headers = new TreeMap<>();
             for (Map.Entry<String, ApiSettings> login : logins.entrySet()) {
-                headers.put(login.getKey(), Base64.getUrlEncoder().encodeToString(JsonText.compact(login.getValue().request()).getBytes(StandardCharsets.UTF_8)));
+                headers.put(
+                        login.getKey(),
+                        Base64.getUrlEncoder()
+                                .encodeToString(
+                                        JsonText.compact(login.getValue().request())
+                                                .getBytes(StandardCharsets.UTF_8)));
             }
             return headers;
         });
@@ -135,7 +149,11 @@ public final class ApiSettings {
         for (Map.Entry<String, YamlValue.Member> member : source.members().entrySet()) {
             String key = member.getKey();
             if (!keys.contains(key) && keys.contains(key + "-file")) {
-                throw member.getValue().position().error("\"" + key + "\" cannot be set in this file; save it in its own file, and name that with " + key + "-file");
+                throw member.getValue()
+                        .position()
+                        .error("\"" + key
+                                + "\" cannot be set in this file; save it in its own file, and name that with " + key
+                                + "-file");
             }
         }
         source.allowOnly(keys);
@@ -147,9 +165,10 @@ public final class ApiSettings {
 
     private static String read(String name, YamlPosition position) throws YamlException {
         String cause;
-        try (InputStream in = Files.newInputStream(name.startsWith("~/")
-                ? Path.of(System.getProperty("user.home"), name.substring(2))
-                : Path.of(position.file()).resolveSibling(name))) {
+        try (InputStream in = Files.newInputStream(
+                name.startsWith("~/")
+                        ? Path.of(System.getProperty("user.home"), name.substring(2))
+                        : Path.of(position.file()).resolveSibling(name))) {
             byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
             if (bytes.length <= FILE_BYTES_MAX) {
                 return TextDecoder.decode(bytes);

@@ -1,25 +1,30 @@
 package io.skep.provision.inventory;
 
+import io.skep.yaml.YamlException;
+import io.skep.yaml.YamlValue;
+import io.skep.yaml.YamlValue.Mapping;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
-import io.skep.yaml.YamlException;
-import io.skep.yaml.YamlValue;
-import io.skep.yaml.YamlValue.Mapping;
+import org.jspecify.annotations.Nullable;
+
 /**
- * The keys of {@code cluster.yaml} for unattended operation. Each is null if the file leaves that part of the cluster as it is.
+ * The keys of {@code cluster.yaml} for unattended operation. Each is null if the file leaves that part of the cluster
+ * as it is.
  *
  * @param registry whether the cluster registry runs, which followed stacks need for their builds
  * @param notifications the channels by name
  * @param updates the defaults of image updates
  * @param stacks the followed stacks by name
  */
-public record AutomationSections(@Nullable Boolean registry, @Nullable Map<String, ApiSettings> notifications,
-        @Nullable ApiSettings updates, @Nullable Map<String, ApiSettings> stacks) {
+public record AutomationSections(
+        @Nullable Boolean registry,
+        @Nullable Map<String, ApiSettings> notifications,
+        @Nullable ApiSettings updates,
+        @Nullable Map<String, ApiSettings> stacks) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
     private static final Pattern URL_WITH_CREDENTIALS = Pattern.compile("(?i)^(https?://|[a-z+]+://[^/@:]*:)[^/@]*@");
 
@@ -41,16 +46,21 @@ public record AutomationSections(@Nullable Boolean registry, @Nullable Map<Strin
                 byName(top, "stacks", AutomationSections::stack));
     }
 
-    private static @Nullable Map<String, ApiSettings> byName(Mapping top, String key, EntryParser parser) throws YamlException {
+    private static @Nullable Map<String, ApiSettings> byName(Mapping top, String key, EntryParser parser)
+            throws YamlException {
         YamlValue section = top.get(key);
         if (section == null) {
             return null;
         }
         Map<String, ApiSettings> entries = new LinkedHashMap<>();
-        for (Map.Entry<String, YamlValue.Member> entry : section.asMapping(key).members().entrySet()) {
+        for (Map.Entry<String, YamlValue.Member> entry :
+                section.asMapping(key).members().entrySet()) {
             String name = entry.getKey();
             if (!NAME.matcher(name).matches()) {
-                throw entry.getValue().position().error("invalid name \"" + name + "\": expected up to 63 letters, digits, dots, hyphens and underscores");
+                throw entry.getValue()
+                        .position()
+                        .error("invalid name \"" + name
+                                + "\": expected up to 63 letters, digits, dots, hyphens and underscores");
             }
             entries.put(name, parser.parse(entry.getValue().value().asMapping(name)));
         }
@@ -77,7 +87,12 @@ public record AutomationSections(@Nullable Boolean registry, @Nullable Map<Strin
     }
 
     private static ApiSettings defaults(Mapping updates) throws YamlException {
-        return new ApiSettings(updates).text("window", "window").text("timezone", "timezone").text("min-age", "min-age").text("interval", "interval").checked();
+        return new ApiSettings(updates)
+                .text("window", "window")
+                .text("timezone", "timezone")
+                .text("min-age", "min-age")
+                .text("interval", "interval")
+                .checked();
     }
 
     private static ApiSettings stack(Mapping stack) throws YamlException {
@@ -110,7 +125,8 @@ public record AutomationSections(@Nullable Boolean registry, @Nullable Map<Strin
     private static String url(YamlValue value) throws YamlException {
         String url = value.asText("url");
         if (URL_WITH_CREDENTIALS.matcher(url).find()) {
-            throw value.position().error("the url contains credentials; set them with username, and token-file or password-file");
+            throw value.position()
+                    .error("the url contains credentials; set them with username, and token-file or password-file");
         }
         return url;
     }

@@ -20,7 +20,8 @@ public record Inventory(
         String floatingAddress,
         @Nullable ProxySection proxy,
         @Nullable BackupTarget backup,
-        @Nullable StorageSection storage, AutomationSections automation) {
+        @Nullable StorageSection storage,
+        AutomationSections automation) {
     /**
      * The restic repository for backups.
      *

@@ -71,7 +71,11 @@ public final class InventoryReader {
                 "proxy",
                 "volume-policy",
                 "backup",
-                "storage", "registry", "notifications", "updates", "stacks"));
+                "storage",
+                "registry",
+                "notifications",
+                "updates",
+                "stacks"));
         String name = top.require("name").asText("name");
         String nameError = nameError(name);
         if (nameError != null) {
@@ -105,7 +109,8 @@ public final class InventoryReader {
                 floatingAddress(top.get("floating-address"), hosts),
                 top.get("proxy") == null ? null : ProxySection.parse(top.require("proxy")),
                 backup == null ? null : backup(backup.asMapping("backup")),
-                storage, AutomationSections.parse(top));
+                storage,
+                AutomationSections.parse(top));
     }
 
     private static String floatingAddress(@Nullable YamlValue value, List<InventoryHost> hosts) throws YamlException {

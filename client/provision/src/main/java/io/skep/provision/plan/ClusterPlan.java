@@ -34,7 +34,7 @@ public record ClusterPlan(
         PROXY,
         ACME,
         FLOATING_ADDRESS,
-AUTOMATION,
+        AUTOMATION,
         SOCKET_ACCESS,
         CONTEXTS
     }

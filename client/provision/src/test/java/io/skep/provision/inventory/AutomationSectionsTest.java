@@ -1,27 +1,32 @@
 package io.skep.provision.inventory;
 
-import java.util.Base64;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.skep.common.JsonView;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.common.JsonView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 class AutomationSectionsTest {
     @TempDir
     Path directory;
 
     private AutomationSections read(String sections) throws IOException {
-        return InventoryReader.read(Files.writeString(directory.resolve("cluster.yaml"), "name: home\nhosts: [{address: oak, role: manager}]\n" + sections)).automation();
+        return InventoryReader.read(Files.writeString(
+                        directory.resolve("cluster.yaml"),
+                        "name: home\nhosts: [{address: oak, role: manager}]\n" + sections))
+                .automation();
     }
 
     private static Map<String, Object> request(@Nullable Map<String, ApiSettings> section) throws IOException {
@@ -42,17 +47,30 @@ class AutomationSectionsTest {
                     ssh-key-file: key
                     registry-logins: {forge: {username: bee, password-file: token}}
                 """);
-        assertThat(request(sections.notifications())).isEqualTo(Map.of("Type", "smtp", "URL", "smtp://mail", "To", List.of("a@example.com"), "Password", "honey", "DelaySeconds", 300L));
+        assertThat(request(sections.notifications()))
+                .isEqualTo(Map.of(
+                        "Type",
+                        "smtp",
+                        "URL",
+                        "smtp://mail",
+                        "To",
+                        List.of("a@example.com"),
+                        "Password",
+                        "honey",
+                        "DelaySeconds",
+                        300L));
         Map<String, Object> stack = request(sections.stacks());
         assertThat(stack).containsEntry("NoSafe", true).containsEntry("SSHKey", "one\ntwo\n");
-        assertThat(JsonView.read(Base64.getUrlDecoder().decode(new JsonView(stack).text("RegistryLogins", "forge"))).texts())
+        assertThat(JsonView.read(Base64.getUrlDecoder().decode(new JsonView(stack).text("RegistryLogins", "forge")))
+                        .texts())
                 .isEqualTo(Map.of("username", "bee", "password", "honey"));
     }
 
     @Test
     void onlyARequestNeedsTheFiles() throws IOException {
         AutomationSections sections = read("stacks: {blog: {url: https://forge/blog, token-file: token}}");
-        assertThatThrownBy(() -> request(sections.stacks())).hasMessageContaining("cluster.yaml:3: failed to read token: it does not exist");
+        assertThatThrownBy(() -> request(sections.stacks()))
+                .hasMessageContaining("cluster.yaml:3: failed to read token: it does not exist");
         Files.write(directory.resolve("token"), new byte[300_000]);
         assertThatThrownBy(() -> request(sections.stacks())).hasMessageContaining("limit of 256 KiB");
     }
@@ -71,6 +89,8 @@ class AutomationSectionsTest {
             registry: 5000                                             | expected true or false
             """)
     void namesTheLineOfAnErrorButNoSecret(String section, String message) {
-        assertThatThrownBy(() -> read(section)).hasMessageContainingAll("cluster.yaml:3: ", message).hasMessageNotContaining("honey");
+        assertThatThrownBy(() -> read(section))
+                .hasMessageContainingAll("cluster.yaml:3: ", message)
+                .hasMessageNotContaining("honey");
     }
 }

@@ -126,7 +126,8 @@ public record JobSchedule(
         }
     }
 
-    private static String timeZone(String name) {
+    /** Returns the canonical spelling of a time zone, or throws {@link IllegalArgumentException}. */
+    public static String timeZone(String name) {
         // Avoids loading the time zone database for most schedules.
         if (name.equalsIgnoreCase("UTC")) {
             return "UTC";

@@ -68,7 +68,12 @@ final class RegistryErrors {
         Duration pause = header == null ? Duration.ZERO : RegistryHeaders.retryAfter(header, Instant.now());
         return pause.compareTo(status == TOO_MANY_REQUESTS ? RATE_LIMIT_WAIT_MAX : OUTAGE_WAIT_MAX) > 0
                 ? new RegistryException(
-                        kind, text + "; retry after " + pause.toSeconds() + " seconds", status, null, fromTokenServer)
+                                kind,
+                                text + "; retry after " + pause.toSeconds() + " seconds",
+                                status,
+                                null,
+                                fromTokenServer)
+                        .deferredBy(pause)
                 : new RegistryException(kind, text, status, pause, fromTokenServer);
     }
 

@@ -20,6 +20,7 @@ public final class RegistryException extends IOException {
     private final int status;
     private final @Nullable Duration pause;
     private final boolean fromTokenServer;
+    private Duration requestedPause = Duration.ZERO;
 
     RegistryException(Kind kind, String message) {
         this(kind, message, 0, kind == Kind.UNAVAILABLE ? Duration.ZERO : null, false);
@@ -46,6 +47,17 @@ public final class RegistryException extends IOException {
 
     public Kind kind() {
         return kind;
+    }
+
+    /** Records a Retry-After that is too long to wait for within a request. */
+    RegistryException deferredBy(Duration retryAfter) {
+        requestedPause = retryAfter;
+        return this;
+    }
+
+    /** Returns the response's Retry-After, or zero. */
+    public Duration requestedPause() {
+        return pause != null ? pause : requestedPause;
     }
 
     RegistryException withMessage(String message) {

@@ -150,26 +150,38 @@ public final class Repository {
      */
     public Optional<Head> head(String version) throws IOException, InterruptedException {
         try {
-            return withFailover(endpoint -> {
-                HttpURLConnection connection = calls.execute(
-                        endpoint,
-                        Request.of(
-                                "HEAD",
-                                uri(endpoint, "manifests/" + version),
-                                Map.of("Accept", String.join(", ", MediaTypes.MANIFEST_TYPES))));
-                String announced = RegistryHeaders.value(connection, "Docker-Content-Digest");
-                Head head = new Head(mediaType(connection), Reference.isDigest(version) ? version : announced);
-                RegistryTransport.drain(connection);
-                return Optional.of(head)
-                        .filter(_ -> Reference.isDigest(head.digest())
-                                && MediaTypes.MANIFEST_TYPES.contains(head.mediaType()));
-            });
+            return sendHead(version);
         } catch (RegistryException e) {
             if (reached) {
                 return Optional.empty();
             }
             throw e;
         }
+    }
+
+    private Optional<Head> sendHead(String version) throws IOException, InterruptedException {
+        return withFailover(endpoint -> {
+            HttpURLConnection connection = calls.execute(
+                    endpoint,
+                    Request.of(
+                            "HEAD",
+                            uri(endpoint, "manifests/" + version),
+                            Map.of("Accept", String.join(", ", MediaTypes.MANIFEST_TYPES))));
+            String announced = RegistryHeaders.value(connection, "Docker-Content-Digest");
+            Head head = new Head(mediaType(connection), Reference.isDigest(version) ? version : announced);
+            RegistryTransport.drain(connection);
+            return Optional.of(head)
+                    .filter(_ ->
+                            Reference.isDigest(head.digest()) && MediaTypes.MANIFEST_TYPES.contains(head.mediaType()));
+        });
+    }
+
+    /** Returns the digest of a tag. Fetches the manifest only if a successful HEAD request does not reveal it. */
+    public String digestOf(String tag) throws IOException, InterruptedException {
+        Optional<Head> head = sendHead(tag);
+        return head.isPresent()
+                ? head.get().digest()
+                : getManifest(tag).descriptor().digest();
     }
 
     /** Whether the credentials were sent to a server. */

@@ -1,0 +1,70 @@
+package io.skep.common;
+
+/** Compares the image of a Compose file with the one that automatic updates have installed since. */
+public final class UpdatedImages {
+    public static final String LABEL = "io.skep.update";
+
+    private UpdatedImages() {}
+
+    /** Returns whether a value of {@link #LABEL} lets the cluster change the image. */
+    public static boolean isAutomatic(String policy) {
+        return policy.strip().matches("(?i)digest|patch|minor");
+    }
+
+    /**
+     * Returns whether a deployment keeps the running image: the file names the same image as before, or catches up with
+     * the updates.
+     *
+     * @param policy the value of {@link #LABEL} in the file, or empty
+     */
+    public static boolean keeps(String policy, String declaredBefore, String declared, String running) {
+        if (policy.isBlank()) {
+            return false;
+        }
+        boolean unchanged = declared.equals(declaredBefore);
+        return isNewerVersion(running, declared)
+                ? unchanged || isNewerVersion(declared, declaredBefore)
+                : unchanged && isAutomatic(policy) && isSameTag(running, declared);
+    }
+
+    /** Returns whether an image is a later release of another's major version. */
+    public static boolean isNewerVersion(String image, String other) {
+        return repository(image).equals(repository(other))
+                && VersionTag.parse(tag(image))
+                        .flatMap(version -> VersionTag.parse(tag(other)).filter(earlier -> version.follows(earlier, 1)))
+                        .isPresent();
+    }
+
+    public static boolean isSameTag(String image, String other) {
+        return repository(image).equals(repository(other)) && tag(image).equals(tag(other));
+    }
+
+    /** Returns the repository without Docker Hub's defaults. */
+    public static String repository(String image) {
+        String path = ReferenceGrammar.split(image).path();
+        String registry = registry(image);
+        return registry.equals("docker.io") ? path.replaceFirst("^library/(?=[^/]+$)", "") : registry + "/" + path;
+    }
+
+    public static String registry(String image) {
+        return ReferenceGrammar.split(image)
+                .domain()
+                .filter(domain -> !domain.equals("index.docker.io"))
+                .orElse("docker.io");
+    }
+
+    /** Returns the tag, or an empty string if the image has only a digest. */
+    public static String tag(String image) {
+        return ReferenceGrammar.split(image).tag().orElse(image.contains("@") ? "" : "latest");
+    }
+
+    /** Returns the digest, or an empty string. */
+    public static String digest(String image) {
+        return ReferenceGrammar.split(image).digest().orElse("");
+    }
+
+    /** Abbreviates the digest, for messages. */
+    public static String shortName(String image) {
+        return image.replaceFirst("@sha256:([0-9a-f]{12})[0-9a-f]+$", "@$1");
+    }
+}

@@ -7,8 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,11 @@ final class JsonLogEntry {
     private static final byte[] STANDARD_ERROR = ascii(OutputStreamKind.STDERR.text());
     private static final byte[] STANDARD_OUTPUT = ascii(OutputStreamKind.STDOUT.text());
     private static final int NANOS_DIGITS = 9;
+
+    /** Indexed by character. Precomputed, because colored and binary output is full of control characters. */
+    private static final byte[][] ESCAPES = IntStream.rangeClosed(0, '\\')
+            .mapToObj(JsonLogEntry::escapeSequence)
+            .toArray(byte[][]::new);
 
     private final byte[] bytes;
     private final int end;
@@ -89,19 +96,25 @@ final class JsonLogEntry {
             if (each < 0 || (each >= ' ' && each != '"' && each != '\\')) {
                 continue;
             }
-            out.write(valid, plain, i - plain);
+            if (i > plain) {
+                out.write(valid, plain, i - plain);
+            }
             plain = i + 1;
-            out.writeBytes(
-                    switch (each) {
-                        case '"' -> ascii("\\\"");
-                        case '\\' -> ascii("\\\\");
-                        case '\n' -> ascii("\\n");
-                        case '\r' -> ascii("\\r");
-                        case '\t' -> ascii("\\t");
-                        default -> ascii(String.format("\\u%04x", each));
-                    });
+            out.writeBytes(ESCAPES[each]);
         }
         out.write(valid, plain, valid.length - plain);
+    }
+
+    private static byte[] escapeSequence(int character) {
+        return ascii(
+                switch (character) {
+                    case '"' -> "\\\"";
+                    case '\\' -> "\\\\";
+                    case '\n' -> "\\n";
+                    case '\r' -> "\\r";
+                    case '\t' -> "\\t";
+                    default -> "\\u" + HexFormat.of().toHexDigits((char) character);
+                });
     }
 
     // ---- reading
@@ -197,8 +210,14 @@ final class JsonLogEntry {
             case 'r' -> '\r';
             case 't' -> '\t';
             case 'u' -> {
-                byte[] code = {next(), next(), next(), next()};
-                yield Byte.parseByte(new String(code, StandardCharsets.US_ASCII), 16);
+                int code = 0;
+                for (int i = 0; i < 4; i++) {
+                    code = code * 16 + HexFormat.fromHexDigit(next());
+                }
+                if (code > Byte.MAX_VALUE) {
+                    throw new IllegalArgumentException("escaped character is not ASCII");
+                }
+                yield (byte) code;
             }
             default -> throw new IllegalArgumentException("invalid escape sequence");
         };

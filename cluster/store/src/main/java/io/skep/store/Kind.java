@@ -142,7 +142,7 @@ public final class Kind<T extends Message> {
             ObjectKind.OBJECT_KIND_STACK_UPDATE,
             "stack update",
             StackUpdate::getId,
-            update -> "",
+            update -> update.hasFinishedAt() ? "" : update.getStack(),
             StackUpdate::getMeta,
             (update, meta) -> update.toBuilder().setMeta(meta).build(),
             update -> LogChange.newBuilder().setStackUpdate(update.toBuilder().clearMeta()));

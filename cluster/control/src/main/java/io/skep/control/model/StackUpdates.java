@@ -1,0 +1,91 @@
+package io.skep.control.model;
+
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Annotations;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Queries about safe updates. A service without a stack counts as a stack of its own, named "service:NAME". */
+public final class StackUpdates {
+    private static final String STACK_LABEL = "com.docker.stack.namespace";
+    private static final String SINGLE_SERVICE = "service:";
+
+    private StackUpdates() {}
+
+    public static String stackOf(Annotations service) {
+        String stack = service.getLabelsOrDefault(STACK_LABEL, "");
+        return stack.isEmpty() ? SINGLE_SERVICE + service.getName() : stack;
+    }
+
+    public static String stackOf(Service service) {
+        return stackOf(service.getSpec().getAnnotations());
+    }
+
+    /** Returns "stack NAME" or "service NAME". */
+    public static String title(String stack) {
+        return stack.startsWith(SINGLE_SERVICE)
+                ? "service " + stack.substring(SINGLE_SERVICE.length())
+                : "stack " + stack;
+    }
+
+    /** Returns the unfinished update of a stack, or null. Takes constant time. */
+    public static @Nullable StackUpdate active(ClusterState state, String stack) {
+        StackUpdate update = state.stackUpdates().byName(stack);
+        return update != null && update.getStack().equals(stack) ? update : null;
+    }
+
+    /** Returns the unfinished update of a service's stack, or null. */
+    public static @Nullable StackUpdate active(ClusterState state, Service service) {
+        return state.stackUpdates().size() == 0 ? null : active(state, stackOf(service));
+    }
+
+    public static boolean isActive(ClusterState state, String stack) {
+        return active(state, stack) != null;
+    }
+
+    /** Returns whether the tasks of a stack that start now must take no requests from outside it. */
+    public static boolean isolates(ClusterState state, String stack) {
+        StackUpdate update = active(state, stack);
+        return update != null && isIsolated(update);
+    }
+
+    public static boolean isIsolated(StackUpdate update) {
+        return update.getProtectsData() && !update.hasFinishedAt() && update.getPhaseValue() >= Phase.STOPPING_VALUE;
+    }
+
+    /** Returns whether no task of a service may start, because its stack's data is being copied or restored. */
+    public static boolean holdsTasks(ClusterState state, Service service) {
+        StackUpdate update = active(state, service);
+        return update != null
+                && isIsolated(update)
+                && update.getPhase() != Phase.STARTING
+                && update.getPhase() != Phase.RESTARTING;
+    }
+
+    /** Returns whether a job's scheduled runs have to wait. */
+    public static boolean defersRuns(ClusterState state, Service job) {
+        StackUpdate update = active(state, job);
+        return update != null && update.getProtectsData();
+    }
+
+    /** Returns the services of a stack, by name. Reads all services. */
+    public static List<Service> services(ClusterState state, String stack) {
+        return state.services().values().stream()
+                .filter(service -> stackOf(service).equals(stack))
+                .sorted(Comparator.comparing(DisplayFormat::serviceName))
+                .toList();
+    }
+
+    /** Returns the updates of a stack, oldest first. Reads all updates. */
+    public static List<StackUpdate> history(ClusterState state, String stack) {
+        return state.stackUpdates().values().stream()
+                .filter(update -> update.getStack().equals(stack))
+                .sorted(Comparator.comparingLong(StackUpdate::getNumber))
+                .toList();
+    }
+}

@@ -15,6 +15,14 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>manager</artifactId>
     </dependency>
     <dependency>

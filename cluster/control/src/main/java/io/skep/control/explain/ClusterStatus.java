@@ -78,16 +78,18 @@ public final class ClusterStatus {
 
     public static StatusFinding finding(Subject node, NodeConditionReport condition) {
         return new StatusFinding(
-                CRITICAL_CONDITIONS.contains(condition.getType()) || NodeCondition.isBlocking(condition.getType())
-                        ? Severity.CRITICAL
-                        : Severity.WARNING,
-                condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())
-                        ? Category.CERTIFICATE
-                        : Category.CONDITION,
-                node,
-                condition.getMessage(),
-                List.of(),
-                StatusFinding.hints(condition.getFix()));
+                        CRITICAL_CONDITIONS.contains(condition.getType())
+                                        || NodeCondition.isBlocking(condition.getType())
+                                ? Severity.CRITICAL
+                                : Severity.WARNING,
+                        condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())
+                                ? Category.CERTIFICATE
+                                : Category.CONDITION,
+                        node,
+                        condition.getMessage(),
+                        List.of(),
+                        StatusFinding.hints(condition.getFix()))
+                .withKey(condition.getType() + " " + condition.getSubject());
     }
 
     private Explainer explainer() {

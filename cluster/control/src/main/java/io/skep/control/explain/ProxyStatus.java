@@ -83,29 +83,32 @@ public final class ProxyStatus {
             int port = ProxyResolver.publishedProxyPort(settings, service);
             if (port != 0) {
                 findings.add(warning(
-                        Subject.of(service),
-                        "it publishes port " + port + ", which the HTTPS proxy needs",
-                        new Hint("publish another port", "")));
+                                Subject.of(service),
+                                "it publishes port " + port + ", which the HTTPS proxy needs",
+                                new Hint("publish another port", ""))
+                        .withKey("port"));
             }
         }
         for (RouteTable.Conflict conflict : table.conflicts()) {
             if (isVisible(conflict.route())) {
                 findings.add(warning(
-                        subject(conflict.route()),
-                        url(conflict.route()) + " is already in use by " + owner(conflict.winner()),
-                        new Hint("choose another name in the label " + ProxyLabels.HOST, "")));
+                                subject(conflict.route()),
+                                url(conflict.route()) + " is already in use by " + owner(conflict.winner()),
+                                new Hint("choose another name in the label " + ProxyLabels.HOST, ""))
+                        .withKey(url(conflict.route())));
             }
         }
         for (ProxyRoute route : routes()) {
             CertificateFindings.Report certificate = certificate(route);
             if (!certificate.problem().isEmpty()) {
                 findings.add(new StatusFinding(
-                        Severity.WARNING,
-                        Category.CERTIFICATE,
-                        subject(route),
-                        route.getHost() + ": " + certificate.problem(),
-                        List.of(),
-                        certificate.hints()));
+                                Severity.WARNING,
+                                Category.CERTIFICATE,
+                                subject(route),
+                                route.getHost() + ": " + certificate.problem(),
+                                List.of(),
+                                certificate.hints())
+                        .withKey(route.getHost()));
             }
         }
         for (Node node : visible.nodes().values()) {

@@ -14,9 +14,18 @@ import java.util.function.UnaryOperator;
  * @param message what is wrong, without the name of the object
  * @param details further lines about the cause
  * @param hints suggested fixes, most promising first
+ * @param key tells findings of one category and subject apart, for notifications
+ * @param isSilent whether no notification is sent, because a notice has reported the event
  */
 public record StatusFinding(
-        Severity severity, Category category, Subject subject, String message, List<String> details, List<Hint> hints) {
+        Severity severity,
+        Category category,
+        Subject subject,
+        String message,
+        List<String> details,
+        List<Hint> hints,
+        String key,
+        boolean isSilent) {
     /** Most important first. */
     public static final Comparator<StatusFinding> ORDER = Comparator.comparing(StatusFinding::severity)
             .thenComparing(StatusFinding::category)
@@ -31,6 +40,24 @@ public record StatusFinding(
         this(severity, category, subject, message, List.of(), List.of(hints));
     }
 
+    public StatusFinding(
+            Severity severity,
+            Category category,
+            Subject subject,
+            String message,
+            List<String> details,
+            List<Hint> hints) {
+        this(severity, category, subject, message, details, hints, "", false);
+    }
+
+    public StatusFinding withKey(String other) {
+        return new StatusFinding(severity, category, subject, message, details, hints, other, isSilent);
+    }
+
+    public StatusFinding silent() {
+        return new StatusFinding(severity, category, subject, message, details, hints, key, true);
+    }
+
     public StatusFinding withHints(UnaryOperator<Hint> change) {
         return new StatusFinding(
                 severity,
@@ -38,7 +65,9 @@ public record StatusFinding(
                 subject,
                 message,
                 details,
-                hints.stream().map(change).toList());
+                hints.stream().map(change).toList(),
+                key,
+                isSilent);
     }
 
     public enum Severity {
@@ -58,18 +87,27 @@ public record StatusFinding(
         ADDRESS,
         SERVICE,
         UPDATE,
+        STACK,
+        GIT,
+        IMAGE,
         PROXY,
         CERTIFICATE,
-        BACKUP
+        BACKUP,
+        NOTIFICATION
     }
 
     /**
      * The object that a finding is about.
      *
-     * @param type {@code node}, {@code service} or {@code volume}; empty for the whole cluster
+     * @param type {@code node}, {@code service}, {@code stack}, {@code volume} or {@code channel}; empty for the whole
+     *     cluster
      */
     public record Subject(String type, String id, String name) {
         public static final Subject CLUSTER = new Subject("", "", "");
+
+        public static Subject stack(String name) {
+            return new Subject("stack", name, name);
+        }
 
         public static Subject of(Node node) {
             return new Subject("node", node.getId(), DisplayFormat.name(node));

@@ -5,14 +5,10 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.HintJson;
-import io.skep.backup.mount.MountCoverage;
-import io.skep.backup.run.BackupStatus;
-import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
-import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
@@ -22,14 +18,13 @@ import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
 import io.skep.node.SwarmNode;
+import io.skep.notify.ClusterFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeStatus;
-import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -91,7 +86,7 @@ public final class StatusEndpoints {
     private Reply ofThisNode() {
         SwarmNode.Status status = node.status();
         Subject self = new Subject("node", status.nodeId(), hostname);
-        List<StatusFinding> findings = new ArrayList<>(conditions(self, ownConditions()));
+        List<StatusFinding> findings = new ArrayList<>(ClusterFindings.conditions(self, ownConditions()));
         Hint log = new Hint("read the daemon's log", "journalctl -u skepd -p warning");
         switch (status.state()) {
             case INACTIVE ->
@@ -133,24 +128,28 @@ public final class StatusEndpoints {
         Collection<Node> nodes = List.copyOf(visible.nodes().values());
         // Without a quorum this node's new conditions do not reach the state.
         if (administrator) {
-            findings.addAll(conditions(self, ownConditions()));
+            findings.addAll(ClusterFindings.conditions(self, ownConditions()));
             FloatingAddressStatus.of(state, members, selfId, node.floatingAddress())
                     .finding()
                     .ifPresent(findings::add);
         }
         for (Node other : nodes) {
             if (isReady(other) && !(administrator && other.getId().equals(selfId))) {
-                findings.addAll(conditions(Subject.of(other), ClusterConditions.of(visible, other).stream()));
+                findings.addAll(
+                        ClusterFindings.conditions(Subject.of(other), ClusterConditions.of(visible, other).stream()));
             }
         }
-        findings.addAll(new ProxyStatus(state, visible, now).findings());
-        findings.addAll(backups(state, visible, administrator, now));
+        findings.addAll(ClusterFindings.ofFeatures(state, visible, administrator, now));
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
+        List<StatusFinding> notices = findings.stream()
+                .filter(finding -> finding.severity() == Severity.NOTICE)
+                .limit(FINDINGS_MAX)
+                .toList();
+        findings.removeIf(finding -> finding.severity() == Severity.NOTICE);
 
         QuorumStatus quorum = QuorumStatus.of(members, state);
         Node leader = visible.nodes().get(quorum.leaderId());
         return reply(self.name(), findings, out -> {
-            List<StatusFinding> notices = notices(state, visible, administrator);
             if (!notices.isEmpty()) {
                 out.array("Notices", notices, StatusEndpoints::write);
             }
@@ -184,54 +183,6 @@ public final class StatusEndpoints {
 
     private Stream<NodeConditionReport> ownConditions() {
         return node.conditions().stream().map(ConditionReports::of);
-    }
-
-    /** Leaves out the leader's backup conditions: {@link #backups} finds them also without a leader. */
-    private static List<StatusFinding> conditions(Subject node, Stream<NodeConditionReport> conditions) {
-        return conditions
-                .filter(condition -> !condition.getType().equals(NodeCondition.Type.BACKUP.id()))
-                .map(condition -> ClusterStatus.finding(node, condition))
-                .toList();
-    }
-
-    private static List<StatusFinding> backups(
-            ClusterState state, ClusterState visible, boolean administrator, Instant now) {
-        List<StatusFinding> findings = new ArrayList<>();
-        for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
-            VolumeRecord volume = visible.volumes().get(step.volume());
-            if ((step.failed() || step.overdue()) && (administrator || volume != null)) {
-                NodeCondition condition =
-                        BackupStatus.condition(volume == null ? step : step.withError(volume.getBackupError()));
-                findings.add(new StatusFinding(
-                        Severity.WARNING,
-                        Category.BACKUP,
-                        step.volume().isEmpty() ? Subject.CLUSTER : new Subject("volume", step.volume(), step.volume()),
-                        condition.message(),
-                        List.of(),
-                        StatusFinding.hints(condition.fix())));
-            }
-        }
-        return findings;
-    }
-
-    /** Reports the data that a cluster with a repository does not back up. Most fixes need the admin role. */
-    private static List<StatusFinding> notices(ClusterState state, ClusterState visible, boolean administrator) {
-        Cluster cluster = state.cluster();
-        if (cluster == null || !cluster.getBackups().hasSettings()) {
-            return List.of();
-        }
-        return MountCoverage.of(state).stream()
-                .filter(mount -> mount.isUnprotected()
-                        && visible.services().get(mount.service().getId()) != null)
-                .limit(FINDINGS_MAX)
-                .map(mount -> new StatusFinding(
-                        Severity.NOTICE,
-                        Category.BACKUP,
-                        Subject.of(mount.service()),
-                        mount.target() + " (" + mount.source() + ") is not backed up: " + mount.reason(),
-                        List.of(),
-                        administrator ? mount.hints() : List.of(new Hint("ask an administrator to back it up", ""))))
-                .toList();
     }
 
     private static Reply reply(String node, List<StatusFinding> findings, Consumer<JsonOut> summary) {

@@ -1,0 +1,54 @@
+package io.skep.control.notification;
+
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.ChannelSettings;
+import io.skep.wire.Notification;
+import io.skep.wire.NotificationChannel;
+import java.time.Instant;
+import java.util.List;
+
+/** Queues messages in the cluster state. A channel keeps its newest {@value #MESSAGES_MAX} undelivered messages. */
+public final class NotificationOutbox {
+    static final int MESSAGES_MAX = 50;
+
+    private NotificationOutbox() {}
+
+    /**
+     * Queues a notice about a stack for all channels. Call it in the transaction that records the event, so that it is
+     * queued exactly once.
+     *
+     * @param stack empty if the message names its subject itself
+     * @param fix one line of advice, then one command per line
+     */
+    public static void post(
+            Transaction transaction, Instant now, String stack, String message, List<String> details, String fix) {
+        String headline = stack.isEmpty() ? message : "stack " + stack + ": " + message;
+        Notification notice = NotificationText.message(
+                Notification.Event.NOTICE,
+                Notification.Severity.WARNING,
+                headline,
+                NotificationText.describe(headline, details, List.of(fix)),
+                now);
+        for (NotificationChannel channel :
+                transaction.state().notificationChannels().values()) {
+            if (channel.getSettings().getType() != ChannelSettings.Type.HEARTBEAT) {
+                append(transaction, channel.toBuilder(), List.of(notice));
+            }
+        }
+    }
+
+    public static void append(
+            Transaction transaction, NotificationChannel.Builder channel, List<Notification> messages) {
+        for (Notification message : messages) {
+            channel.setPosted(channel.getPosted() + 1);
+            // The time keeps IDs unique after a channel is added again, or the state is restored.
+            channel.addOutbox(message.toBuilder()
+                    .setId(channel.getId() + "-" + message.getTime().getSeconds() + "-" + channel.getPosted()));
+            if (channel.getOutboxCount() > MESSAGES_MAX) {
+                channel.removeOutbox(0);
+            }
+        }
+        transaction.put(Kind.NOTIFICATION_CHANNEL, channel.build());
+    }
+}

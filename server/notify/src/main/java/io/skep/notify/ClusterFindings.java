@@ -1,0 +1,134 @@
+package io.skep.notify;
+
+import io.skep.backup.mount.MountCoverage;
+import io.skep.backup.run.BackupStatus;
+import io.skep.common.NodeCondition;
+import io.skep.control.explain.ClusterConditions;
+import io.skep.control.explain.ClusterStatus;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FloatingAddressStatus;
+import io.skep.control.explain.ProxyStatus;
+import io.skep.control.explain.StatusFinding;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.NotificationChannel;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Collects the findings of all features, so that {@code skep status} and notifications report the same. */
+public final class ClusterFindings {
+    private static final int NOTICES_MAX = 100;
+
+    private ClusterFindings() {}
+
+    /** Returns the findings and notices of the optional features. {@code visible} is the caller's view of the state. */
+    public static List<StatusFinding> ofFeatures(
+            ClusterState state, ClusterState visible, boolean administrator, Instant now) {
+        List<StatusFinding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
+        findings.addAll(backups(state, visible, administrator, now));
+        findings.addAll(unprotectedData(state, visible, administrator));
+        findings.addAll(failingChannels(visible));
+        return findings;
+    }
+
+    /** Returns what an administrator's {@code skep status} shows on the leader. */
+    static List<StatusFinding> onLeader(ClusterState state, List<Member> members, String leaderId, Instant now) {
+        List<StatusFinding> findings = new ArrayList<>(new ClusterStatus(state, state, members, now).findings());
+        for (Node node : state.nodes().values()) {
+            if (node.getStatus().getState() == NodeStatus.State.READY) {
+                findings.addAll(conditions(Subject.of(node), ClusterConditions.of(state, node).stream()));
+            }
+            if (node.getId().equals(leaderId)) {
+                FloatingAddressStatus.of(
+                                state, members, leaderId, node.getDescription().getFloatingAddress())
+                        .finding()
+                        .ifPresent(findings::add);
+            }
+        }
+        findings.addAll(ofFeatures(state, state, true, now));
+        return findings;
+    }
+
+    static Subject subject(NotificationChannel channel) {
+        return new Subject("channel", channel.getId(), channel.getId());
+    }
+
+    private static List<StatusFinding> failingChannels(ClusterState visible) {
+        return visible.notificationChannels().values().stream()
+                .filter(channel -> !channel.getError().isEmpty())
+                .map(channel -> new StatusFinding(
+                        Severity.WARNING,
+                        Category.NOTIFICATION,
+                        subject(channel),
+                        channel.getError(),
+                        new Hint(
+                                "check the server, or correct the channel with skep notify add; then test it",
+                                "skep notify test " + channel.getId())))
+                .toList();
+    }
+
+    /** Leaves out the leader's backup conditions: {@link #backups} finds them also without a leader. */
+    public static List<StatusFinding> conditions(Subject node, Stream<NodeConditionReport> conditions) {
+        return conditions
+                .filter(condition -> !condition.getType().equals(NodeCondition.Type.BACKUP.id()))
+                .map(condition -> ClusterStatus.finding(node, condition))
+                .toList();
+    }
+
+    private static List<StatusFinding> backups(
+            ClusterState state, ClusterState visible, boolean administrator, Instant now) {
+        List<StatusFinding> findings = new ArrayList<>();
+        for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
+            VolumeRecord volume = visible.volumes().get(step.volume());
+            if ((step.failed() || step.overdue()) && (administrator || volume != null)) {
+                NodeCondition condition =
+                        BackupStatus.condition(volume == null ? step : step.withError(volume.getBackupError()));
+                findings.add(new StatusFinding(
+                                Severity.WARNING,
+                                Category.BACKUP,
+                                step.volume().isEmpty()
+                                        ? Subject.CLUSTER
+                                        : new Subject("volume", step.volume(), step.volume()),
+                                condition.message(),
+                                List.of(),
+                                StatusFinding.hints(condition.fix()))
+                        .withKey(step.kind()));
+            }
+        }
+        return findings;
+    }
+
+    /** Reports the data that a cluster with a repository does not back up. Most fixes need the admin role. */
+    private static List<StatusFinding> unprotectedData(
+            ClusterState state, ClusterState visible, boolean administrator) {
+        Cluster cluster = state.cluster();
+        if (cluster == null || !cluster.getBackups().hasSettings()) {
+            return List.of();
+        }
+        return MountCoverage.of(state).stream()
+                .filter(mount -> mount.isUnprotected()
+                        && visible.services().get(mount.service().getId()) != null)
+                .limit(NOTICES_MAX)
+                .map(mount -> new StatusFinding(
+                                Severity.NOTICE,
+                                Category.BACKUP,
+                                Subject.of(mount.service()),
+                                mount.target() + " (" + mount.source() + ") is not backed up: " + mount.reason(),
+                                List.of(),
+                                administrator
+                                        ? mount.hints()
+                                        : List.of(new Hint("ask an administrator to back it up", "")))
+                        .withKey(mount.target()))
+                .toList();
+    }
+}

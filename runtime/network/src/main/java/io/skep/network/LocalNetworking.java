@@ -102,6 +102,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                                     : List.of())
                     .build();
             if (planned.containsKey(LocalNetwork.HOST)) {
+                networks.isolation().checkHostNetwork(container.getName());
                 return attachToHost(container, sandbox);
             }
             Path namespace = sandboxes.namespacePath(container.getId());
@@ -110,6 +111,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             for (Map.Entry<String, EndpointSettings> each : planned.entrySet()) {
                 endpoints.join(live, container, each.getKey(), each.getValue());
             }
+            networks.isolation().attach(live);
             syncRoutesAndPorts(live, container);
             dns.configure(live, container);
             List<LegacyLink> linked = links.requireAll(live);
@@ -205,6 +207,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     /** Can be retried after a failure. Nothing is released twice, because it may have been reallocated. */
     private void release(LiveSandbox live) throws IOException {
         live.markReleased();
+        networks.isolation().detach(live);
         live.closeDnsServer();
         ports.release(live.containerId());
         for (SandboxEndpoint endpoint : live.endpoints()) {

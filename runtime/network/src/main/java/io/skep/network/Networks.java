@@ -67,6 +67,7 @@ public final class Networks implements AutoCloseable {
     private final NodeConditions conditions;
     private final Bridges bridges;
     private final NetworkStore store;
+    private final SandboxIsolation isolation;
     private final NetworkValidator validator;
     private final HostNetworkReconciler hostNetwork;
     private final NetworkNamespace host;
@@ -104,6 +105,7 @@ public final class Networks implements AutoCloseable {
         tag = tag(execRoot);
         bridges = new Bridges(host, "skep " + tag);
         store = new NetworkStore(directory, clock);
+        isolation = new SandboxIsolation(store);
         SubnetAllocator subnets = new SubnetAllocator(store, bridges, settings.pools(), tag);
         validator = new NetworkValidator(store, subnets, bridges, settings.options());
         hostNetwork = new HostNetworkReconciler(
@@ -193,6 +195,10 @@ public final class Networks implements AutoCloseable {
 
     Optional<TaskDnsNames> taskNames(String containerName) {
         return Optional.ofNullable(taskNames.get(containerName));
+    }
+
+    public SandboxIsolation isolation() {
+        return isolation;
     }
 
     SwarmNetworkAttacher attacher() {

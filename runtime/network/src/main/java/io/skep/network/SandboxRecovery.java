@@ -58,6 +58,7 @@ final class SandboxRecovery {
                 networksInUse.add(endpoint.getNetworkId());
             }
             ports.restore(live);
+            networks.isolation().restore(live);
             sandboxes.add(live);
             restored.add(id);
             List<Firewall.PortMapping> mappings = PortPublisher.mappings(live);

@@ -27,7 +27,9 @@ import java.util.stream.Stream;
  * rejected.
  */
 final class ProxyRenderer {
-    private static final String TEMPLATE = template();
+    private static final String TEMPLATE = resource(HaproxySetup.CONFIGURATION);
+    private static final String MAINTENANCE_FILE = "maintenance.html";
+    private static final String MAINTENANCE_PAGE = resource(MAINTENANCE_FILE);
     private static final Pattern THUMBPRINT = Pattern.compile("[A-Za-z0-9_-]+");
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9a-fA-F.:]+");
     private static final int HTTPS_PORT_DEFAULT = 443;
@@ -41,6 +43,7 @@ final class ProxyRenderer {
         ProxySettings settings = config.getSettings();
         int https = settings.getHttpsPort();
         Map<String, String> files = new HashMap<>();
+        files.put(MAINTENANCE_FILE, MAINTENANCE_PAGE);
         String servers = dashboard(config.getDashboard(), files);
         files.put(
                 HaproxySetup.CONFIGURATION,
@@ -68,7 +71,7 @@ final class ProxyRenderer {
                         .toList());
     }
 
-    /** Maps {@code HOST/PATH/} to {@code ACCESS:BACKEND}, where a service's backend is its address as a number. */
+    /** Maps {@code HOST/PATH/} to {@code ACCESS:BACKEND[:maintenance]}, where a service's backend is its address as a number. */
     private static Map<String, String> routes(ProxyConfig config, Map<String, ProxyBackend> backends) {
         Map<String, String> routes = new LinkedHashMap<>();
         for (ProxyRoute route : config.getRoutesList()) {
@@ -83,7 +86,7 @@ final class ProxyRenderer {
             } else if (backend != null) {
                 routes.put(
                         key,
-                        access + ByteBuffer.wrap(backend.address().getAddress()).getInt());
+                        access + ByteBuffer.wrap(backend.address().getAddress()).getInt() + (route.getMaintenance() ? ":maintenance" : ""));
             }
         }
         return routes;
@@ -118,8 +121,8 @@ final class ProxyRenderer {
                 .collect(Collectors.joining());
     }
 
-    private static String template() {
-        try (InputStream in = ProxyRenderer.class.getResourceAsStream(HaproxySetup.CONFIGURATION)) {
+    private static String resource(String name) {
+        try (InputStream in = ProxyRenderer.class.getResourceAsStream(name)) {
             return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -40,6 +40,7 @@ final class EngineController implements TaskController {
 
     private final EngineExecutor executor;
     private final String taskId;
+    private final TaskIsolator isolator;
     private volatile Task task;
     private volatile @Nullable Container container;
 
@@ -58,6 +59,7 @@ final class EngineController implements TaskController {
         this.executor = executor;
         this.taskId = task.getId();
         this.task = task;
+        this.isolator = executor.networks().isolator(task);
     }
 
     /**
@@ -224,6 +226,7 @@ final class EngineController implements TaskController {
     @Override
     public void update(Task changed) {
         executor.networks().update(changed);
+        isolator.update(changed);
         boolean pinned = !changed.getVolumeClaimsList().equals(task.getVolumeClaimsList());
         task = changed;
         if (pinned && container != null) {
@@ -336,6 +339,7 @@ final class EngineController implements TaskController {
     private void startNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
         executor.networks().register(task);
+        isolator.apply();
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
             TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
             requireMountSources(found.record().getHostConfig(), cancellation);
@@ -407,6 +411,8 @@ final class EngineController implements TaskController {
     private void awaitNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
         executor.volumes().markRunning(task);
+        // The previous daemon may have stopped before it applied a change.
+        isolator.applyOrRetry();
         announce(found);
         awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state));
         ContainerState state = found.record().getState();
@@ -524,6 +530,7 @@ final class EngineController implements TaskController {
             executor.containers().ensureRemoved(found);
         }
         executor.sharedVolumes().remove(taskId);
+        isolator.remove();
         executor.networks().release(task);
         executor.files().remove(taskId);
         executor.removed(taskId);

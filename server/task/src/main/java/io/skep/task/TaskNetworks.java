@@ -70,6 +70,10 @@ final class TaskNetworks {
         this.containers = containers;
     }
 
+    TaskIsolator isolator(Task task) {
+        return new TaskIsolator(networks, task);
+    }
+
     /** Whether a network is predefined on every node, such as host. */
     static boolean isPredefined(Network network) {
         return "true".equals(network.getSpec().getAnnotations().getLabelsMap().get(PREDEFINED));

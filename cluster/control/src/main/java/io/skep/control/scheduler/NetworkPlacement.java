@@ -1,5 +1,6 @@
 package io.skep.control.scheduler;
 
+import io.skep.control.isolation.StackIsolation;
 import io.skep.common.ShellWords;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
@@ -17,13 +18,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the nodes for a task that shares a network namespace, and explains why it stays pending.
+ * Selects the nodes for a task that shares a network namespace or must be isolated, and explains why it stays pending.
  *
  * <p>A companion follows its provider's task as soon as that is assigned; the node then waits for the container. A
  * provider goes to a node that can run the most of its companions, and waits for one that can run them all only if the
  * choice would pin a volume.
  */
 final class NetworkPlacement {
+    private static final VolumeObstacle NO_ISOLATION = new VolumeObstacle(
+            "waiting for a node that can isolate the task during its stack's safe update",
+            List.of(new Choice("install the current Skep on a node that can run it", "")));
+
     private final ClusterState state;
     private final Task task;
     private final VolumePlacement volumes;
@@ -64,8 +69,15 @@ final class NetworkPlacement {
     /** Returns why the task stays pending regardless of the scheduler's filters, or null. */
     @Nullable
     VolumeObstacle obstacle() {
+        if (!fixedNodeId().isEmpty() && lacksIsolation(fixedNodeId())) {
+            return NO_ISOLATION;
+        }
         VolumeObstacle obstacle = NetworkModes.isCompanion(task.getSpec()) ? providerObstacle() : null;
         return obstacle != null || companions.isEmpty() ? obstacle : companionObstacle();
+    }
+
+    private boolean lacksIsolation(String nodeId) {
+        return StackIsolation.isRequired(state, task) && !StackIsolation.isSupportedBy(state.nodes().get(nodeId));
     }
 
     private @Nullable VolumeObstacle providerObstacle() {
@@ -129,6 +141,9 @@ final class NetworkPlacement {
     /** Returns why a task that has a choice of nodes must not take this one, or null. */
     @Nullable
     VolumeObstacle exclusion(String nodeId) {
+        if (lacksIsolation(nodeId)) {
+            return NO_ISOLATION;
+        }
         if (provider != null && providerTask(nodeId) == null) {
             return waiting("it has no task on a node that can run this task");
         }

@@ -1,5 +1,6 @@
 package io.skep.control.scheduler;
 
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Loop;
@@ -188,7 +189,7 @@ public final class Scheduler implements Loop {
     private final Set<String> boundToTry = new LinkedHashSet<>();
     private final Set<String> neverStarted = new LinkedHashSet<>();
     private boolean capacityChanged;
-    /** Whether a volume or a network group changed, which can affect any pending task. */
+    /** Whether a volume, a network group or a stack's isolation changed, which can affect any pending task. */
     private boolean obstaclesChanged;
 
     private @Nullable Instant retryAt;
@@ -223,7 +224,7 @@ public final class Scheduler implements Loop {
             obstaclesChanged |= BindSources.changedBy(node);
         }
         Event<Task> task = event.as(Kind.TASK);
-        if (event.kind() == Kind.VOLUME || (task != null && task.object().getVolumeClaimsCount() > 0)) {
+        if (event.kind() == Kind.VOLUME || event.kind() == Kind.STACK_UPDATE || (task != null && task.object().getVolumeClaimsCount() > 0)) {
             obstaclesChanged = true;
         }
         if (event.object() instanceof Service service
@@ -614,6 +615,7 @@ public final class Scheduler implements Loop {
         boolean done;
         if (VolumePlacement.mayApply(transaction.state(), sample)
                 || BindSources.applyTo(transaction.state(), sample)
+                || StackIsolation.isRequired(transaction.state(), sample)
                 || NetworkModes.sharesNamespace(transaction.state(), sample)) {
             done = placeOneByOne(transaction, now, waitingTasks, counts);
         } else {

@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.bind.BindSources;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.store.ClusterState;
@@ -55,12 +56,13 @@ public final class AssignmentSet {
      */
     public List<AssignmentChange> changes(ClusterState state, Collection<String> taskIds) {
         Map<String, AssignmentChange> changes = new LinkedHashMap<>();
+        StackIsolation isolation = new StackIsolation(state);
         for (String taskId : taskIds) {
             Task task = state.tasks().get(taskId);
             if (task == null || !task.getNodeId().equals(nodeId)) {
                 remove(taskId, changes);
             } else if (task.getStatus().getState().getNumber() >= TaskState.ASSIGNED_VALUE) {
-                update(state, task, changes);
+                update(state, isolation.applyTo(task), changes);
             }
         }
         return List.copyOf(changes.values());
@@ -198,6 +200,8 @@ public final class AssignmentSet {
                 && one.getHeld() == other.getHeld()
                 && one.hasHandover() == other.hasHandover()
                 && one.getHandover().equals(other.getHandover())
+                && one.hasIsolation() == other.hasIsolation()
+                && one.getIsolation().equals(other.getIsolation())
                 && one.getId().equals(other.getId())
                 && one.getServiceId().equals(other.getServiceId())
                 && one.getNodeId().equals(other.getNodeId())

@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.isolation.StackIsolation;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
@@ -444,6 +445,7 @@ public final class Dispatcher implements AutoCloseable {
                 }
             }
         }
+        StackIsolation.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
         touched.forEach(NodeSession::markTasksChanged);
         if (ProxyConfigs.isAffectedBy(commit)) {
             byNode.values().forEach(entry -> entry.session.markChanged());

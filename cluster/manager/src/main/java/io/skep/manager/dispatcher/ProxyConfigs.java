@@ -1,5 +1,7 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.isolation.StackIsolation;
+import io.skep.wire.ProxyRoute;
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.login.DashboardBackends;
 import io.skep.control.model.NodeCapabilities;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds the proxy's configuration once per change, for all sessions of a manager. Thread-safe. */
 final class ProxyConfigs {
     private static final List<Kind<?>> SOURCES =
-            List.of(Kind.CLUSTER, Kind.NODE, Kind.SERVICE, Kind.SECRET, Kind.PROXY_CERTIFICATE);
+            List.of(Kind.CLUSTER, Kind.NODE, Kind.SERVICE, Kind.SECRET, Kind.PROXY_CERTIFICATE, Kind.STACK_UPDATE);
 
     /** The tables that the configuration was built from. They are immutable, and compared by identity. */
     private List<?> tables = List.of();
@@ -61,6 +63,9 @@ final class ProxyConfigs {
                 .addAllRoutes(routes.routes())
                 .addAllCertificates(ServedCertificates.of(state, routes))
                 .setAcmeThumbprint(ServedCertificates.acmeThumbprint(state));
+        for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
+            route.setMaintenance(StackIsolation.isInMaintenance(state, route.getServiceId()));
+        }
         if (!config.getSettings().getDashboardHost().isEmpty()) {
             config.setDashboard(DashboardBackends.of(state));
         }

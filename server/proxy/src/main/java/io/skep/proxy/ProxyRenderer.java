@@ -71,7 +71,10 @@ final class ProxyRenderer {
                         .toList());
     }
 
-    /** Maps {@code HOST/PATH/} to {@code ACCESS:BACKEND[:maintenance]}, where a service's backend is its address as a number. */
+    /**
+     * Maps {@code HOST/PATH/} to {@code ACCESS:BACKEND[:maintenance]}, where a service's backend is its address as a
+     * number.
+     */
     private static Map<String, String> routes(ProxyConfig config, Map<String, ProxyBackend> backends) {
         Map<String, String> routes = new LinkedHashMap<>();
         for (ProxyRoute route : config.getRoutesList()) {
@@ -86,7 +89,10 @@ final class ProxyRenderer {
             } else if (backend != null) {
                 routes.put(
                         key,
-                        access + ByteBuffer.wrap(backend.address().getAddress()).getInt() + (route.getMaintenance() ? ":maintenance" : ""));
+                        access
+                                + ByteBuffer.wrap(backend.address().getAddress())
+                                        .getInt()
+                                + (route.getMaintenance() ? ":maintenance" : ""));
             }
         }
         return routes;

@@ -39,8 +39,9 @@ public final class IsolationCheck {
      * @param updated the stack's specs after the update, with their host options resolved
      */
     public static List<String> obstacles(ClusterState state, String stack, Collection<ServiceSpec> updated) {
-        List<ServiceSpec> current =
-                StackUpdates.services(state, stack).stream().map(Service::getSpec).toList();
+        List<ServiceSpec> current = StackUpdates.services(state, stack).stream()
+                .map(Service::getSpec)
+                .toList();
         IsolationCheck check = new IsolationCheck(
                 state,
                 Stream.concat(current.stream(), updated.stream())
@@ -91,14 +92,15 @@ public final class IsolationCheck {
                 .map(node -> node.getDescription().getHostname())
                 .sorted()
                 .toList();
-        long supported = eligible.size() - unsupported.size();
+        int supported = eligible.size() - unsupported.size();
         long perNode = spec.getTask().getPlacement().getMaxReplicas();
         boolean needsMore = isGlobal(spec)
                 || supported == 0
                 || (perNode > 0 && supported * perNode < spec.getReplicated().getReplicas());
         if (needsMore && !unsupported.isEmpty()) {
-            obstacles.add("service " + spec.getAnnotations().getName() + " needs node " + unsupported.getFirst()
-                    + ", which cannot isolate tasks; install the current Skep there, or change the service's placement");
+            obstacles.add(
+                    "service " + spec.getAnnotations().getName() + " needs node " + unsupported.getFirst()
+                            + ", which cannot isolate tasks; install the current Skep there, or change the service's placement");
         }
     }
 

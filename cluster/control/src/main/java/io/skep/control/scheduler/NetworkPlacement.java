@@ -1,7 +1,7 @@
 package io.skep.control.scheduler;
 
-import io.skep.control.isolation.StackIsolation;
 import io.skep.common.ShellWords;
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
@@ -77,7 +77,8 @@ final class NetworkPlacement {
     }
 
     private boolean lacksIsolation(String nodeId) {
-        return StackIsolation.isRequired(state, task) && !StackIsolation.isSupportedBy(state.nodes().get(nodeId));
+        return StackIsolation.isRequired(state, task)
+                && !StackIsolation.isSupportedBy(state.nodes().get(nodeId));
     }
 
     private @Nullable VolumeObstacle providerObstacle() {

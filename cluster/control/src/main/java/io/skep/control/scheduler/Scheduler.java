@@ -1,8 +1,8 @@
 package io.skep.control.scheduler;
 
-import io.skep.control.isolation.StackIsolation;
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
@@ -224,7 +224,9 @@ public final class Scheduler implements Loop {
             obstaclesChanged |= BindSources.changedBy(node);
         }
         Event<Task> task = event.as(Kind.TASK);
-        if (event.kind() == Kind.VOLUME || event.kind() == Kind.STACK_UPDATE || (task != null && task.object().getVolumeClaimsCount() > 0)) {
+        if (event.kind() == Kind.VOLUME
+                || event.kind() == Kind.STACK_UPDATE
+                || (task != null && task.object().getVolumeClaimsCount() > 0)) {
             obstaclesChanged = true;
         }
         if (event.object() instanceof Service service

@@ -1,7 +1,7 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.control.isolation.StackIsolation;
 import io.skep.control.bind.BindSources;
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Assignment;

@@ -1,9 +1,9 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.control.isolation.StackIsolation;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.IdSource;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;

@@ -1,8 +1,7 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.control.isolation.StackIsolation;
-import io.skep.wire.ProxyRoute;
 import io.skep.control.certificate.ServedCertificates;
+import io.skep.control.isolation.StackIsolation;
 import io.skep.control.login.DashboardBackends;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.RouteTable;
@@ -12,6 +11,7 @@ import io.skep.store.Kind;
 import io.skep.wire.Node;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyConfigUpdate;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.ServedCertificate;
 import java.util.HashMap;
 import java.util.List;

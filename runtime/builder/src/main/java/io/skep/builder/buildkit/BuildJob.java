@@ -149,8 +149,7 @@ final class BuildJob implements Exporters.ClientAccess {
                     this::session,
                     feed,
                     activeWorkspace,
-                    options.get("context"),
-                    options.isEnabled("BUILDKIT_CONTEXT_KEEP_GIT_DIR"));
+                    options);
             files = given;
             dockerfileText = feed.runAsVertex(
                     definitionTitle(),

@@ -1,5 +1,10 @@
 package io.skep.builder.buildkit;
 
+import io.skep.common.EngineException;
+import io.skep.engine.workspace.BuildWorkspace;
+import java.nio.file.Files;
+import java.util.UUID;
+import java.util.function.Consumer;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -51,7 +56,9 @@ public final class BuildKitServer implements AutoCloseable {
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("build-io", true), LocalIoHandler.newFactory());
     private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("build-", 0).factory());
-    private final Server server;
+    private final Engine engine;
+private final BuildJobs builds;
+private final Server server;
 
     /**
      * Starts the server.
@@ -59,8 +66,8 @@ public final class BuildKitServer implements AutoCloseable {
      * @param nodes the nodes that build for other platforms; null if this server serves other nodes rather than users
      */
     public BuildKitServer(Engine engine, @Nullable BuildNodes nodes) throws IOException {
-        BuildJobs builds =
-                new BuildJobs(engine, sessions, nodes == null ? null : new RemoteBuildScheduler(nodes, loops));
+        this.engine = engine;
+builds = new BuildJobs(engine, sessions, nodes == null ? null : new RemoteBuildScheduler(nodes, loops));
         NettyServerBuilder serverBuilder = NettyServerBuilder.forAddress(address);
         if (nodes == null) {
             serverBuilder.addService(new ContentService(engine));
@@ -107,7 +114,19 @@ public final class BuildKitServer implements AutoCloseable {
         GrpcBridge.toServer(stream, address, loops);
     }
 
-    /** A registered client session. Closing it unregisters the session. */
+    /** Runs a build, reports its progress line by line, and returns the digest of the pushed image. */
+public String build(DirectoryBuild build, Consumer<String> output) throws InterruptedException {
+String id = UUID.randomUUID().toString();
+try (BuildWorkspace workspace = engine.newBuildWorkspace();
+ClientSession session = build.session(Files.createTempDirectory(workspace.directory(), "dockerfile")).open(loops)) {
+sessions.get(id).complete(session);
+return build.run(builds, id, output);
+} catch (IOException e) {
+throw EngineException.internal("failed to start the build: " + e.getMessage(), e);
+} finally { sessions.remove(id); }
+}
+
+/** A registered client session. Closing it unregisters the session. */
     public interface SessionRegistration extends AutoCloseable {
         @Override
         void close();

@@ -18,7 +18,10 @@ public interface BuildSecrets {
         return Optional.empty();
     }
 
-    /** Returns a secret, or empty if the client provides none with that ID. */
+    /** Whether Git sources may use SSH. */
+default boolean allowsSsh() { return true; }
+
+/** Returns a secret, or empty if the client provides none with that ID. */
     default Optional<byte[]> secret(String id) throws IOException {
         return Optional.empty();
     }

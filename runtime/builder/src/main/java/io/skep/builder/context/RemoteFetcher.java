@@ -250,7 +250,7 @@ public final class RemoteFetcher {
         environment.put("LC_ALL", "C");
         environment.put("GIT_TERMINAL_PROMPT", "0");
         // Excludes the file protocol, which would expose this host's files.
-        environment.put("GIT_ALLOW_PROTOCOL", "http:https:git:ssh");
+        environment.put("GIT_ALLOW_PROTOCOL", secrets.allowsSsh() ? "http:https:git:ssh" : "http:https:git");
         environment.put("GIT_SSH_COMMAND", "ssh -oBatchMode=yes -oStrictHostKeyChecking=accept-new");
         if (remote.address().startsWith("http")) {
             URI uri = URI.create(remote.address());

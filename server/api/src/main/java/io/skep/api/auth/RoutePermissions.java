@@ -239,6 +239,7 @@ final class RoutePermissions {
                 "POST /commit",
                 "POST /build",
                 "POST /build/prune",
+                "POST /skep/build",
                 "POST /grpc",
                 "POST /session",
                 "GET /containers/{id}/checkpoints",

@@ -48,6 +48,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     private final String address;
 
     private final boolean keepsGit;
+private final boolean allowsSsh;
 
     private final Map<String, Path> directories = new HashMap<>();
     private final List<BuildWorkspace.CacheDirectory> kept = new ArrayList<>();
@@ -65,14 +66,13 @@ public final class SessionContext implements BuildContext, AutoCloseable {
         ClientSession session() throws IOException, InterruptedException;
     }
 
-    /** @param address the context URL; empty for a client directory */
     public SessionContext(
-            SessionSupplier client, StatusFeed feed, BuildWorkspace workspace, String address, boolean keepsGit) {
-        this.keepsGit = keepsGit;
+            SessionSupplier client, StatusFeed feed, BuildWorkspace workspace, FrontendOptions options) { this.keepsGit = options.isEnabled("BUILDKIT_CONTEXT_KEEP_GIT_DIR");
+this.allowsSsh = !options.options().containsKey(FrontendOptions.NO_SSH);
         this.client = client;
         this.feed = feed;
         this.workspace = workspace;
-        this.address = address;
+        this.address = options.get(CONTEXT);
         this.remote = new RemoteFetcher(workspace, this);
     }
 
@@ -157,7 +157,10 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     }
 
     @Override
-    public Optional<byte[]> secret(String id) throws IOException {
+    public boolean allowsSsh() { return allowsSsh; }
+
+@Override
+public Optional<byte[]> secret(String id) throws IOException {
         try {
             return client.session().secret(id);
         } catch (InterruptedException e) {

@@ -46,7 +46,9 @@ public final class ProgressLog {
         withSecrets.add(vertex);
     }
 
-    List<StatusResponse> all() {
+    boolean isWithheld(String vertex) { return withSecrets.contains(vertex); }
+
+List<StatusResponse> all() {
         return List.copyOf(responses.values());
     }
 

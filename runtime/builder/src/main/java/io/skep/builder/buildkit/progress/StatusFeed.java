@@ -79,7 +79,9 @@ public final class StatusFeed implements BuildProgress {
         log.withholdLogs(vertex);
     }
 
-    /** Returns the progress that may be persisted. */
+    synchronized boolean isWithheld(String vertex) { return log.isWithheld(vertex); }
+
+/** Returns the progress that may be persisted. */
     public synchronized List<StatusResponse> withoutSecrets() {
         return log.withoutSecrets();
     }

@@ -1,5 +1,7 @@
 package io.skep.builder.buildkit.session;
 
+import io.grpc.Server;
+import java.net.SocketAddress;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -62,19 +64,29 @@ public final class ClientSession implements AutoCloseable {
             .build();
 
     private final String sharedKey;
-    private final io.netty.channel.Channel bridge;
+    private final Runnable closePeer;
     private final ManagedChannel channel;
 
     /** @param sharedKey the same for all builds of one client directory, but not necessarily unique to it */
     public ClientSession(String sharedKey, ByteStream stream, EventLoopGroup loops) throws InterruptedException {
         this.sharedKey = sharedKey;
-        bridge = GrpcBridge.toClient(stream, loops);
-        channel = channel(bridge, loops);
-    }
+        io.netty.channel.Channel bridge = GrpcBridge.toClient(stream, loops);
+closePeer = () -> { var _ = bridge.close(); };
+channel = channel(bridge, loops); }
+
+/** Connects to a session server in this process, and takes ownership of it. */
+ClientSession(Server server, EventLoopGroup loops) {
+sharedKey = "";
+closePeer = server::shutdownNow;
+channel = channel(server.getListenSockets().getFirst(), loops);
+}
 
     /** Returns a gRPC channel to the peer behind a bridge. */
     public static ManagedChannel channel(io.netty.channel.Channel bridge, EventLoopGroup loops) {
-        return NettyChannelBuilder.forAddress(bridge.localAddress())
+        return channel(bridge.localAddress(), loops); }
+
+private static ManagedChannel channel(SocketAddress address, EventLoopGroup loops) {
+return NettyChannelBuilder.forAddress(address)
                 .channelType(LocalChannel.class)
                 .eventLoopGroup(loops)
                 // gRPC sets this option on every connection, and Netty warns that local channels lack it.
@@ -176,6 +188,7 @@ public final class ClientSession implements AutoCloseable {
                 exporterChannel(exporter, Map.of()), SEND_PACKETS, CallOptions.DEFAULT);
         try {
             new FileSender(call).send(directory);
+call.halfClose();
         } catch (StatusException e) {
             throw transferFailed(e);
         } finally {
@@ -305,7 +318,6 @@ public final class ClientSession implements AutoCloseable {
 
     @Override
     public void close() {
-        channel.shutdownNow();
-        var _ = bridge.close();
+        channel.shutdownNow(); closePeer.run();
     }
 }

@@ -1,5 +1,8 @@
 package io.skep.builder.buildkit.session;
 
+import io.skep.builder.dockerfile.PathPatterns;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
@@ -32,7 +35,16 @@ final class FileSender {
 
     private record Inode(long fileSystem, long number) {}
 
-    private final BlockingClientCall<Packet, Packet> call;
+    /** The connection to the receiving side. Both methods block. */
+interface Receiver {
+/** Returns null at the end. */
+@Nullable Packet read() throws StatusException, InterruptedException;
+
+void write(Packet packet) throws StatusException, InterruptedException;
+}
+
+private final Receiver call;
+private final PathPatterns excluded;
 
     /** The files that the client can request, by their index in the listing. */
     private final Map<Integer, Path> files = new HashMap<>();
@@ -40,9 +52,15 @@ final class FileSender {
     private final Map<Inode, String> linked = new HashMap<>();
     private int count;
 
-    FileSender(BlockingClientCall<Packet, Packet> call) {
-        this.call = call;
-    }
+    FileSender(Receiver call, List<String> excluded) { this.call = call; this.excluded = new PathPatterns(excluded); }
+
+FileSender(BlockingClientCall<Packet, Packet> call) {
+this(new Receiver() {
+@Override public @Nullable Packet read() throws StatusException, InterruptedException { return call.read(); }
+
+@Override public void write(Packet packet) throws StatusException, InterruptedException { call.write(packet); }
+}, List.of());
+}
 
     void send(Path directory) throws IOException, StatusException, InterruptedException {
         list(directory, "");
@@ -57,7 +75,6 @@ final class FileSender {
             throw new IOException("client closed the file transfer early");
         }
         call.write(Packet.newBuilder().setType(Packet.Type.FIN).build());
-        call.halfClose();
     }
 
     private void list(Path directory, String parent) throws IOException, StatusException, InterruptedException {
@@ -70,7 +87,8 @@ final class FileSender {
             Path path = directory.resolve(name);
             Status status = Status.of(path, LinkOption.NOFOLLOW_LINKS);
             String whole = parent + FileNames.decode(name);
-            if (GoFileMode.isTransferable(status)) {
+            if (isExcluded(path, whole)) { continue; }
+if (GoFileMode.isTransferable(status)) {
                 sendStat(path, whole, status);
             }
             if (status.isDirectory()) {
@@ -79,7 +97,16 @@ final class FileSender {
         }
     }
 
-    private static byte[] bytes(Path name) {
+    /** A directory stays if an exception pattern keeps a file in it. */
+private boolean isExcluded(Path path, String name) throws IOException {
+if (!excluded.matchesPath(name)) { return false; }
+if (!excluded.hasExceptions()) { return true; }
+try (Stream<Path> tree = Files.walk(path)) {
+return tree.skip(1).allMatch(each -> excluded.matchesPath(name + "/" + path.relativize(each)));
+}
+}
+
+private static byte[] bytes(Path name) {
         return FileNames.encode(FileNames.decode(name));
     }
 

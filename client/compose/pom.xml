@@ -15,6 +15,17 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>backup-file</artifactId>
+      <!-- Only the age format is used. -->
+      <exclusions>
+        <exclusion>
+          <groupId>io.skep</groupId>
+          <artifactId>raft</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>certs</artifactId>
     </dependency>
     <dependency>

@@ -136,7 +136,9 @@ final class FileShipper {
     private Packed writable(Shipment shipment, Map<String, String> deployed) throws IOException {
         Set<String> tracked;
         try {
-            tracked = GitFiles.tracked(Path.of(shipment.location()));
+            tracked = options.allTracked()
+                    ? GitFiles.all(Path.of(shipment.location()))
+                    : GitFiles.tracked(Path.of(shipment.location()));
         } catch (IOException e) {
             throw new UnreadableException(String.valueOf(e.getMessage()), e);
         }

@@ -8,10 +8,15 @@ import java.util.function.Consumer;
  *
  * @param bytesMax the largest file or directory that is shipped
  * @param progress receives a line now and then while a large directory is read
+ * @param allTracked whether the files are exactly those of a commit, so that git need not run
  */
-public record ShippingOptions(long bytesMax, InstantSource clock, Consumer<String> progress) {
+public record ShippingOptions(long bytesMax, InstantSource clock, Consumer<String> progress, boolean allTracked) {
     public static final long DEFAULT_BYTES_MAX = 1L << 30;
 
     public static final ShippingOptions DEFAULT =
             new ShippingOptions(DEFAULT_BYTES_MAX, InstantSource.system(), _ -> {});
+
+    public ShippingOptions(long bytesMax, InstantSource clock, Consumer<String> progress) {
+        this(bytesMax, clock, progress, false);
+    }
 }

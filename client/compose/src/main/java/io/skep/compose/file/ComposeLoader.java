@@ -53,6 +53,12 @@ public final class ComposeLoader {
         }
     }
 
+    /** Parses a file of variables on its own. */
+    public static Map<String, String> parseVariables(ComposeSource source, Diagnostics diagnostics)
+            throws YamlException {
+        return new DotEnv(source, Map.<String, String>of()::get, diagnostics, new LoadBudget()).parse(false);
+    }
+
     private ComposeProject load() throws YamlException {
         YamlPosition start = new YamlPosition(input.sources().getFirst().name(), 1);
         ComposeNode origin = new ComposeNode(ComposeKey.ROOT, "", start, null);
@@ -143,7 +149,7 @@ public final class ComposeLoader {
             }
             budget.spendFile(origin.position(), 0);
             try {
-                sources.add(new ComposeSource(files.describe(path), files.read(path)));
+                sources.add(new ComposeSource(files.describe(path), files.readDecrypted(path)));
             } catch (IOException e) {
                 diagnostics.error(origin, String.valueOf(e.getMessage()));
                 continue;

@@ -33,6 +33,11 @@ public interface ProjectFiles {
      */
     byte[] read(String path) throws IOException;
 
+    /** Like {@link #read}, for Compose files, variables and secrets, which a followed repository may encrypt. */
+    default byte[] readDecrypted(String path) throws IOException {
+        return read(path);
+    }
+
     /** Returns the name of a file in messages. */
     String describe(String path);
 

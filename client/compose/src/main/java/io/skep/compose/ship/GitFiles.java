@@ -2,6 +2,7 @@ package io.skep.compose.ship;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.common.files.FileTree;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /** Asks git which files it tracks. */
 public final class GitFiles {
@@ -38,6 +40,14 @@ public final class GitFiles {
             }
         }
         return paths;
+    }
+
+    /** Like {@link #tracked}, for a checkout that has no other files. */
+    public static Set<String> all(Path location) throws IOException {
+        return TreeListing.list(location, _ -> true, Set.of(), Long.MAX_VALUE).stream()
+                .map(FileTree.Entry::path)
+                .filter(path -> !path.isEmpty())
+                .collect(Collectors.toSet());
     }
 
     private static boolean isInRepository(Path directory) {

@@ -98,7 +98,7 @@ final class DataConverter {
      */
     Map<String, Object> useFile(String name, ComposeNode source, String target, boolean keepMode) {
         if (!objects.containsKey(DataKind.CONFIG + " " + name)) {
-            put(DataKind.CONFIG, name, source, read(source, CONFIG_BYTES_MAX));
+            put(DataKind.CONFIG, name, source, read(DataKind.CONFIG, source, CONFIG_BYTES_MAX));
         }
         ProjectFiles files = scope.project().files();
         long readOnly = files.kind(source.text()) == ProjectFiles.Kind.EXECUTABLE ? EXECUTABLE : READABLE;
@@ -167,7 +167,7 @@ final class DataConverter {
             return new byte[0];
         }
         if (object.get("file").isPresent()) {
-            return read(object.get("file"), bytesMax);
+            return read(kind, object.get("file"), bytesMax);
         }
         ComposeNode origin = variable.or(object.get("content"));
         byte[] content = (variable.isPresent()
@@ -182,8 +182,10 @@ final class DataConverter {
         return counted(origin, content);
     }
 
-    private byte[] read(ComposeNode file, int bytesMax) {
-        return totalBytes > TOTAL_BYTES_MAX ? new byte[0] : counted(file, scope.read(file, file.text(), bytesMax));
+    private byte[] read(DataKind kind, ComposeNode file, int bytesMax) {
+        return totalBytes > TOTAL_BYTES_MAX
+                ? new byte[0]
+                : counted(file, scope.read(file, file.text(), bytesMax, kind == DataKind.SECRET));
     }
 
     private byte[] counted(ComposeNode origin, byte[] content) {

@@ -144,7 +144,7 @@ final class HostOptionConverter {
                 String[] part = value.split(":", 2);
                 selinux.put(part[0].substring(0, 1).toUpperCase(Locale.ROOT) + part[0].substring(1), part[1]);
             } else if (parts[0].equals("seccomp") && !value.matches("|unconfined|builtin")) {
-                byte[] profile = scope.read(option, ProjectPaths.resolve(".", value), SECCOMP_BYTES_MAX);
+                byte[] profile = scope.read(option, ProjectPaths.resolve(".", value), SECCOMP_BYTES_MAX, false);
                 privileges.put(
                         "Seccomp",
                         Map.of("Mode", "custom", "Profile", Base64.getEncoder().encodeToString(profile)));

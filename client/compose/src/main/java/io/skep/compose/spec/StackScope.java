@@ -62,9 +62,11 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
     }
 
     /** Reads a file that may not be empty. After an error, the result is empty. */
-    byte[] read(ComposeNode origin, String path, int bytesMax) {
+    byte[] read(ComposeNode origin, String path, int bytesMax, boolean decrypt) {
         try {
-            byte[] content = project.files().read(path);
+            byte[] content = decrypt
+                    ? project.files().readDecrypted(path)
+                    : project.files().read(path);
             if (content.length > 0 && content.length <= bytesMax) {
                 return content;
             }

@@ -145,11 +145,7 @@ final class BuildJob implements Exporters.ClientAccess {
             attestation = Provenance.Request.of(options);
             BuildWorkspace activeWorkspace = engine.newBuildWorkspace();
             workspace = activeWorkspace;
-            SessionContext given = new SessionContext(
-                    this::session,
-                    feed,
-                    activeWorkspace,
-                    options);
+            SessionContext given = new SessionContext(this::session, feed, activeWorkspace, options);
             files = given;
             dockerfileText = feed.runAsVertex(
                     definitionTitle(),

@@ -1,10 +1,5 @@
 package io.skep.builder.buildkit;
 
-import io.skep.common.EngineException;
-import io.skep.engine.workspace.BuildWorkspace;
-import java.nio.file.Files;
-import java.util.UUID;
-import java.util.function.Consumer;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -27,12 +22,17 @@ import io.skep.builder.buildkit.session.ByteStream;
 import io.skep.builder.buildkit.session.ClientSession;
 import io.skep.builder.buildkit.session.ClientSessions;
 import io.skep.builder.buildkit.session.GrpcBridge;
+import io.skep.common.EngineException;
 import io.skep.engine.Engine;
+import io.skep.engine.workspace.BuildWorkspace;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Instant;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,8 +57,8 @@ public final class BuildKitServer implements AutoCloseable {
     private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("build-", 0).factory());
     private final Engine engine;
-private final BuildJobs builds;
-private final Server server;
+    private final BuildJobs builds;
+    private final Server server;
 
     /**
      * Starts the server.
@@ -67,7 +67,7 @@ private final Server server;
      */
     public BuildKitServer(Engine engine, @Nullable BuildNodes nodes) throws IOException {
         this.engine = engine;
-builds = new BuildJobs(engine, sessions, nodes == null ? null : new RemoteBuildScheduler(nodes, loops));
+        builds = new BuildJobs(engine, sessions, nodes == null ? null : new RemoteBuildScheduler(nodes, loops));
         NettyServerBuilder serverBuilder = NettyServerBuilder.forAddress(address);
         if (nodes == null) {
             serverBuilder.addService(new ContentService(engine));
@@ -115,18 +115,21 @@ builds = new BuildJobs(engine, sessions, nodes == null ? null : new RemoteBuildS
     }
 
     /** Runs a build, reports its progress line by line, and returns the digest of the pushed image. */
-public String build(DirectoryBuild build, Consumer<String> output) throws InterruptedException {
-String id = UUID.randomUUID().toString();
-try (BuildWorkspace workspace = engine.newBuildWorkspace();
-ClientSession session = build.session(Files.createTempDirectory(workspace.directory(), "dockerfile")).open(loops)) {
-sessions.get(id).complete(session);
-return build.run(builds, id, output);
-} catch (IOException e) {
-throw EngineException.internal("failed to start the build: " + e.getMessage(), e);
-} finally { sessions.remove(id); }
-}
+    public String build(DirectoryBuild build, Consumer<String> output) throws InterruptedException {
+        String id = UUID.randomUUID().toString();
+        try (BuildWorkspace workspace = engine.newBuildWorkspace();
+                ClientSession session = build.session(Files.createTempDirectory(workspace.directory(), "dockerfile"))
+                        .open(loops)) {
+            sessions.get(id).complete(session);
+            return build.run(builds, id, output);
+        } catch (IOException e) {
+            throw EngineException.internal("failed to start the build: " + e.getMessage(), e);
+        } finally {
+            sessions.remove(id);
+        }
+    }
 
-/** A registered client session. Closing it unregisters the session. */
+    /** A registered client session. Closing it unregisters the session. */
     public interface SessionRegistration extends AutoCloseable {
         @Override
         void close();

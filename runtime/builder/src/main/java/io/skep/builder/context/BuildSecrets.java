@@ -19,9 +19,11 @@ public interface BuildSecrets {
     }
 
     /** Whether Git sources may use SSH. */
-default boolean allowsSsh() { return true; }
+    default boolean allowsSsh() {
+        return true;
+    }
 
-/** Returns a secret, or empty if the client provides none with that ID. */
+    /** Returns a secret, or empty if the client provides none with that ID. */
     default Optional<byte[]> secret(String id) throws IOException {
         return Optional.empty();
     }

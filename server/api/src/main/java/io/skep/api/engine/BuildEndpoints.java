@@ -1,13 +1,6 @@
 package io.skep.api.engine;
 
 import com.google.protobuf.ByteString;
-import io.skep.builder.buildkit.DirectoryBuild;
-import io.skep.builder.buildkit.session.DirectorySession;
-import io.skep.buildkit.auth.CredentialsResponse;
-import io.skep.common.EngineException;
-import io.skep.image.ImageProgress;
-import java.nio.file.Path;
-import java.util.HashMap;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
@@ -21,20 +14,27 @@ import io.skep.api.http.TimeParameters;
 import io.skep.builder.BuildCacheFilter;
 import io.skep.builder.ClassicBuild;
 import io.skep.builder.buildkit.BuildKitServer;
+import io.skep.builder.buildkit.DirectoryBuild;
 import io.skep.builder.buildkit.remote.BuildNodes;
 import io.skep.builder.buildkit.session.ByteStream;
+import io.skep.builder.buildkit.session.DirectorySession;
 import io.skep.builder.plan.BuildException;
 import io.skep.builder.plan.BuildRequest;
+import io.skep.buildkit.auth.CredentialsResponse;
+import io.skep.common.EngineException;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.Ulimit;
 import io.skep.engine.workspace.BuildWorkspace;
+import io.skep.image.ImageProgress;
 import io.skep.image.oci.OciPlatform;
 import io.skep.image.oci.Reference;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +69,7 @@ public final class BuildEndpoints {
     public void addTo(Router router) {
         router.addStreamed("POST", "/build", this::build);
         router.add("POST", "/build/prune", this::prune);
-router.add("POST", "/skep/build", this::buildDirectories);
+        router.add("POST", "/skep/build", this::buildDirectories);
         addBuildKitEndpoints(router);
     }
 
@@ -201,27 +201,46 @@ router.add("POST", "/skep/build", this::buildDirectories);
     }
 
     /** Builds from this node's directories, which an administrator could also mount into a container. */
-private Reply buildDirectories(Call call) throws InterruptedException {
-JsonIn body = call.json();
-if (body.text("Name").isEmpty()) { throw new ApiException(400, "missing Name: expected the image to push"); }
-Map<String, Path> directories = new HashMap<>();
-body.map("Directories").forEach((name, path) -> {
-if (!path.startsWith("/") || path.contains("\0")) { throw new ApiException(400, "invalid directory \"" + name + "\": expected an absolute path"); }
-directories.put(name, Path.of(path));
-});
-Map<String, ByteString> secrets = new HashMap<>();
-body.objects("Secrets").forEach(secret -> secrets.put(secret.text("ID"), secret.bytes("Data")));
-Map<String, CredentialsResponse> logins = new HashMap<>();
-for (JsonIn login : body.objects("Logins")) {
-logins.put(login.text("Host"), CredentialsResponse.newBuilder().setUsername(login.text("Username")).setSecret(login.text("Secret")).build());
-}
-DirectoryBuild build = new DirectoryBuild(body.text("Name"), body.map("Options"), body.bytes("Dockerfile"), body.bytes("IgnoreFile"), new DirectorySession(directories, secrets, logins));
-BuildKitServer server;
-try { server = buildKit(); } catch (IOException e) { throw EngineException.internal("failed to start the builder: " + e.getMessage(), e); }
-return ProgressReply.of(progress -> progress.accept(new ImageProgress.Built(server.build(build, line -> progress.accept(new ImageProgress.Output(line + "\n"))))));
-}
+    private Reply buildDirectories(Call call) throws InterruptedException {
+        JsonIn body = call.json();
+        if (body.text("Name").isEmpty()) {
+            throw new ApiException(400, "missing Name: expected the image to push");
+        }
+        Map<String, Path> directories = new HashMap<>();
+        body.map("Directories").forEach((name, path) -> {
+            if (!path.startsWith("/") || path.contains("\0")) {
+                throw new ApiException(400, "invalid directory \"" + name + "\": expected an absolute path");
+            }
+            directories.put(name, Path.of(path));
+        });
+        Map<String, ByteString> secrets = new HashMap<>();
+        body.objects("Secrets").forEach(secret -> secrets.put(secret.text("ID"), secret.bytes("Data")));
+        Map<String, CredentialsResponse> logins = new HashMap<>();
+        for (JsonIn login : body.objects("Logins")) {
+            logins.put(
+                    login.text("Host"),
+                    CredentialsResponse.newBuilder()
+                            .setUsername(login.text("Username"))
+                            .setSecret(login.text("Secret"))
+                            .build());
+        }
+        DirectoryBuild build = new DirectoryBuild(
+                body.text("Name"),
+                body.map("Options"),
+                body.bytes("Dockerfile"),
+                body.bytes("IgnoreFile"),
+                new DirectorySession(directories, secrets, logins));
+        BuildKitServer server;
+        try {
+            server = buildKit();
+        } catch (IOException e) {
+            throw EngineException.internal("failed to start the builder: " + e.getMessage(), e);
+        }
+        return ProgressReply.of(progress -> progress.accept(new ImageProgress.Built(
+                server.build(build, line -> progress.accept(new ImageProgress.Output(line + "\n"))))));
+    }
 
-/** Rejects unsupported options instead of ignoring them. */
+    /** Rejects unsupported options instead of ignoring them. */
     private static void rejectUnsupportedOptions(Call call) {
         String version = call.query("version");
         if (version.equals("2")) {

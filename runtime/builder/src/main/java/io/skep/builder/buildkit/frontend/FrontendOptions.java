@@ -26,11 +26,11 @@ public record FrontendOptions(Map<String, String> options) {
     public static final String LABEL = "label:";
     public static final String CONTEXT = "context:";
     public static final String SOURCE_DATE_EPOCH = "source-date-epoch";
-    
-/** Specific to Skep: forbids Git sources over SSH, which could use the keys of the node's root user. */
-public static final String NO_SSH = "skep.no-ssh";
 
-private static final String REQUEST = "requestid";
+    /** Specific to Skep: forbids Git sources over SSH, which could use the keys of the node's root user. */
+    public static final String NO_SSH = "skep.no-ssh";
+
+    private static final String REQUEST = "requestid";
     private static final String HOST_NETWORK = "network.host";
 
     /** Specific to Skep. As a frontend option it is passed on to remote build nodes. */

@@ -48,7 +48,7 @@ public final class SessionContext implements BuildContext, AutoCloseable {
     private final String address;
 
     private final boolean keepsGit;
-private final boolean allowsSsh;
+    private final boolean allowsSsh;
 
     private final Map<String, Path> directories = new HashMap<>();
     private final List<BuildWorkspace.CacheDirectory> kept = new ArrayList<>();
@@ -66,9 +66,9 @@ private final boolean allowsSsh;
         ClientSession session() throws IOException, InterruptedException;
     }
 
-    public SessionContext(
-            SessionSupplier client, StatusFeed feed, BuildWorkspace workspace, FrontendOptions options) { this.keepsGit = options.isEnabled("BUILDKIT_CONTEXT_KEEP_GIT_DIR");
-this.allowsSsh = !options.options().containsKey(FrontendOptions.NO_SSH);
+    public SessionContext(SessionSupplier client, StatusFeed feed, BuildWorkspace workspace, FrontendOptions options) {
+        this.keepsGit = options.isEnabled("BUILDKIT_CONTEXT_KEEP_GIT_DIR");
+        this.allowsSsh = !options.options().containsKey(FrontendOptions.NO_SSH);
         this.client = client;
         this.feed = feed;
         this.workspace = workspace;
@@ -157,10 +157,12 @@ this.allowsSsh = !options.options().containsKey(FrontendOptions.NO_SSH);
     }
 
     @Override
-    public boolean allowsSsh() { return allowsSsh; }
+    public boolean allowsSsh() {
+        return allowsSsh;
+    }
 
-@Override
-public Optional<byte[]> secret(String id) throws IOException {
+    @Override
+    public Optional<byte[]> secret(String id) throws IOException {
         try {
             return client.session().secret(id);
         } catch (InterruptedException e) {

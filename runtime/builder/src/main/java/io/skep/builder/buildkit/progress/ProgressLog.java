@@ -46,9 +46,11 @@ public final class ProgressLog {
         withSecrets.add(vertex);
     }
 
-    boolean isWithheld(String vertex) { return withSecrets.contains(vertex); }
+    boolean isWithheld(String vertex) {
+        return withSecrets.contains(vertex);
+    }
 
-List<StatusResponse> all() {
+    List<StatusResponse> all() {
         return List.copyOf(responses.values());
     }
 

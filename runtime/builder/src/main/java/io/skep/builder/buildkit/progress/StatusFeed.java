@@ -79,9 +79,11 @@ public final class StatusFeed implements BuildProgress {
         log.withholdLogs(vertex);
     }
 
-    synchronized boolean isWithheld(String vertex) { return log.isWithheld(vertex); }
+    synchronized boolean isWithheld(String vertex) {
+        return log.isWithheld(vertex);
+    }
 
-/** Returns the progress that may be persisted. */
+    /** Returns the progress that may be persisted. */
     public synchronized List<StatusResponse> withoutSecrets() {
         return log.withoutSecrets();
     }

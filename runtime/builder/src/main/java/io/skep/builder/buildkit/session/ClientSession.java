@@ -1,7 +1,5 @@
 package io.skep.builder.buildkit.session;
 
-import io.grpc.Server;
-import java.net.SocketAddress;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -9,6 +7,7 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -38,6 +37,7 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,22 +71,26 @@ public final class ClientSession implements AutoCloseable {
     public ClientSession(String sharedKey, ByteStream stream, EventLoopGroup loops) throws InterruptedException {
         this.sharedKey = sharedKey;
         io.netty.channel.Channel bridge = GrpcBridge.toClient(stream, loops);
-closePeer = () -> { var _ = bridge.close(); };
-channel = channel(bridge, loops); }
+        closePeer = () -> {
+            var _ = bridge.close();
+        };
+        channel = channel(bridge, loops);
+    }
 
-/** Connects to a session server in this process, and takes ownership of it. */
-ClientSession(Server server, EventLoopGroup loops) {
-sharedKey = "";
-closePeer = server::shutdownNow;
-channel = channel(server.getListenSockets().getFirst(), loops);
-}
+    /** Connects to a session server in this process, and takes ownership of it. */
+    ClientSession(Server server, EventLoopGroup loops) {
+        sharedKey = "";
+        closePeer = server::shutdownNow;
+        channel = channel(server.getListenSockets().getFirst(), loops);
+    }
 
     /** Returns a gRPC channel to the peer behind a bridge. */
     public static ManagedChannel channel(io.netty.channel.Channel bridge, EventLoopGroup loops) {
-        return channel(bridge.localAddress(), loops); }
+        return channel(bridge.localAddress(), loops);
+    }
 
-private static ManagedChannel channel(SocketAddress address, EventLoopGroup loops) {
-return NettyChannelBuilder.forAddress(address)
+    private static ManagedChannel channel(SocketAddress address, EventLoopGroup loops) {
+        return NettyChannelBuilder.forAddress(address)
                 .channelType(LocalChannel.class)
                 .eventLoopGroup(loops)
                 // gRPC sets this option on every connection, and Netty warns that local channels lack it.
@@ -188,7 +192,7 @@ return NettyChannelBuilder.forAddress(address)
                 exporterChannel(exporter, Map.of()), SEND_PACKETS, CallOptions.DEFAULT);
         try {
             new FileSender(call).send(directory);
-call.halfClose();
+            call.halfClose();
         } catch (StatusException e) {
             throw transferFailed(e);
         } finally {
@@ -318,6 +322,7 @@ call.halfClose();
 
     @Override
     public void close() {
-        channel.shutdownNow(); closePeer.run();
+        channel.shutdownNow();
+        closePeer.run();
     }
 }

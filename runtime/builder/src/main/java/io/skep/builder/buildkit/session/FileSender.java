@@ -1,11 +1,9 @@
 package io.skep.builder.buildkit.session;
 
-import io.skep.builder.dockerfile.PathPatterns;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
+import io.skep.builder.dockerfile.PathPatterns;
 import io.skep.buildkit.filesync.Packet;
 import io.skep.buildkit.filesync.Stat;
 import io.skep.engine.file.TreeArchive.Status;
@@ -23,6 +21,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sending side of BuildKit's file sync protocol. It lists all files, each directory before its contents, and then
@@ -36,15 +36,16 @@ final class FileSender {
     private record Inode(long fileSystem, long number) {}
 
     /** The connection to the receiving side. Both methods block. */
-interface Receiver {
-/** Returns null at the end. */
-@Nullable Packet read() throws StatusException, InterruptedException;
+    interface Receiver {
+        /** Returns null at the end. */
+        @Nullable
+        Packet read() throws StatusException, InterruptedException;
 
-void write(Packet packet) throws StatusException, InterruptedException;
-}
+        void write(Packet packet) throws StatusException, InterruptedException;
+    }
 
-private final Receiver call;
-private final PathPatterns excluded;
+    private final Receiver call;
+    private final PathPatterns excluded;
 
     /** The files that the client can request, by their index in the listing. */
     private final Map<Integer, Path> files = new HashMap<>();
@@ -52,15 +53,26 @@ private final PathPatterns excluded;
     private final Map<Inode, String> linked = new HashMap<>();
     private int count;
 
-    FileSender(Receiver call, List<String> excluded) { this.call = call; this.excluded = new PathPatterns(excluded); }
+    FileSender(Receiver call, List<String> excluded) {
+        this.call = call;
+        this.excluded = new PathPatterns(excluded);
+    }
 
-FileSender(BlockingClientCall<Packet, Packet> call) {
-this(new Receiver() {
-@Override public @Nullable Packet read() throws StatusException, InterruptedException { return call.read(); }
+    FileSender(BlockingClientCall<Packet, Packet> call) {
+        this(
+                new Receiver() {
+                    @Override
+                    public @Nullable Packet read() throws StatusException, InterruptedException {
+                        return call.read();
+                    }
 
-@Override public void write(Packet packet) throws StatusException, InterruptedException { call.write(packet); }
-}, List.of());
-}
+                    @Override
+                    public void write(Packet packet) throws StatusException, InterruptedException {
+                        call.write(packet);
+                    }
+                },
+                List.of());
+    }
 
     void send(Path directory) throws IOException, StatusException, InterruptedException {
         list(directory, "");
@@ -87,8 +99,10 @@ this(new Receiver() {
             Path path = directory.resolve(name);
             Status status = Status.of(path, LinkOption.NOFOLLOW_LINKS);
             String whole = parent + FileNames.decode(name);
-            if (isExcluded(path, whole)) { continue; }
-if (GoFileMode.isTransferable(status)) {
+            if (isExcluded(path, whole)) {
+                continue;
+            }
+            if (GoFileMode.isTransferable(status)) {
                 sendStat(path, whole, status);
             }
             if (status.isDirectory()) {
@@ -98,15 +112,19 @@ if (GoFileMode.isTransferable(status)) {
     }
 
     /** A directory stays if an exception pattern keeps a file in it. */
-private boolean isExcluded(Path path, String name) throws IOException {
-if (!excluded.matchesPath(name)) { return false; }
-if (!excluded.hasExceptions()) { return true; }
-try (Stream<Path> tree = Files.walk(path)) {
-return tree.skip(1).allMatch(each -> excluded.matchesPath(name + "/" + path.relativize(each)));
-}
-}
+    private boolean isExcluded(Path path, String name) throws IOException {
+        if (!excluded.matchesPath(name)) {
+            return false;
+        }
+        if (!excluded.hasExceptions()) {
+            return true;
+        }
+        try (Stream<Path> tree = Files.walk(path)) {
+            return tree.skip(1).allMatch(each -> excluded.matchesPath(name + "/" + path.relativize(each)));
+        }
+    }
 
-private static byte[] bytes(Path name) {
+    private static byte[] bytes(Path name) {
         return FileNames.encode(FileNames.decode(name));
     }
 

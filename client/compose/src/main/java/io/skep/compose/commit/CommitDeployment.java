@@ -1,0 +1,83 @@
+package io.skep.compose.commit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.certs.TextDecoder;
+import io.skep.compose.deploy.DeployOptions;
+import io.skep.compose.deploy.ShippingOptions;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackChange;
+import io.skep.compose.deploy.StackDeployer;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.deploy.StackPlanner;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.sops.SopsDecryptor;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Validates, builds and deploys one commit. The stack changes only after all files have been read and all images built.
+ */
+final class CommitDeployment {
+    private final StackApi api;
+    private final CommitRequest request;
+    private final SecretRedactor redactor;
+    private final Consumer<String> log;
+
+    CommitDeployment(StackApi api, CommitRequest request, SecretRedactor redactor, Consumer<String> log) {
+        this.api = api;
+        this.request = request;
+        this.redactor = redactor;
+        this.log = log;
+    }
+
+    /** Returns whether the stack has changed. */
+    boolean run() throws IOException, InterruptedException {
+        StackDeployer.Waiting waiting =
+                new StackDeployer.Waiting(false, true, request.timeout(), InstantSource.system(), log);
+        Diagnostics diagnostics = new Diagnostics();
+        StackPlan plan;
+        try {
+            CommitProject project = load(diagnostics);
+            plan = plan(project, diagnostics);
+        } finally {
+            diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));
+        }
+        new StackDeployer(api, log).deploy(plan, waiting);
+        return plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
+    }
+
+    private CommitProject load(Diagnostics diagnostics) throws IOException {
+        byte[] envFile = Base64.getDecoder().decode(request.envFile());
+        redactor.addVariables(TextDecoder.isUtf16(envFile) ? TextDecoder.decode(envFile) : new String(envFile, UTF_8));
+        CheckoutFiles.normalizeModes(request.checkout());
+        return CommitProject.load(
+                request.stack(),
+                request.checkout(),
+                request.path(),
+                envFile,
+                new SopsDecryptor(request.ageKeys(), redactor::add),
+                diagnostics);
+    }
+
+    private StackPlan plan(CommitProject project, Diagnostics diagnostics) throws IOException {
+        StackModel stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
+        Map<String, BuildInputs> builds = project.builds(stack, diagnostics);
+        StoredLogins logins = new StoredLogins(request.logins(), redactor);
+        DeployOptions options = new DeployOptions(
+                request.prune(),
+                DeployOptions.Resolve.ALWAYS,
+                logins,
+                new ShippingOptions(ShippingOptions.DEFAULT_BYTES_MAX, InstantSource.system(), log, true));
+        StackPlan plan = new StackPlanner(api, stack, options, diagnostics).planBeforeBuilds();
+        if (builds.isEmpty()) {
+            return plan;
+        }
+        CommitBuilds.Result built = new CommitBuilds(api, logins, log).build(stack, builds);
+        return new StackPlanner(api, built.stack(), options, diagnostics).plan(built.images());
+    }
+}

@@ -1,0 +1,110 @@
+package io.skep.compose.commit;
+
+import io.skep.common.JsonView;
+import io.skep.compose.file.ComposeInput;
+import io.skep.compose.file.ComposeLoader;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.ComposeSource;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectPaths;
+import io.skep.compose.sops.SopsDecryptor;
+import io.skep.compose.spec.BindOptions;
+import io.skep.compose.spec.DeployedStack;
+import io.skep.compose.spec.RelativeBinds;
+import io.skep.compose.spec.Shipment;
+import io.skep.compose.spec.StackConverter;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The Compose project in a checkout. Nothing in it comes from this node's other files or its environment. */
+record CommitProject(ComposeProject project, CheckoutFiles files) {
+    private static final List<String> DEFAULT_FILES =
+            List.of("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml");
+    private static final String ENV_FILE = "--env-file";
+
+    /**
+     * Reads the project.
+     *
+     * @param path a directory or a Compose file in the checkout
+     * @param envFile variables that override those of the project's {@code .env}
+     */
+    static CommitProject load(
+            String stack, Path checkout, String path, byte[] envFile, SopsDecryptor sops, Diagnostics diagnostics)
+            throws IOException {
+        CheckoutFiles repository = new CheckoutFiles(checkout, ".", sops);
+        boolean named = Files.isRegularFile(repository.resolve(path));
+        String relative = ProjectPaths.resolve(".", path);
+        CheckoutFiles files = new CheckoutFiles(checkout, named ? repository.directoryOf(relative) : relative, sops);
+        List<ComposeSource> sources = new ArrayList<>();
+        for (String file : named ? List.of(relative.substring(relative.lastIndexOf('/') + 1)) : defaultFiles(files)) {
+            sources.add(new ComposeSource(files.describe(file), files.readDecrypted(file)));
+        }
+        Map<String, String> environment = new HashMap<>(ComposeLoader.parseVariables(
+                new ComposeSource(ENV_FILE, sops.decrypt(ENV_FILE, envFile)), diagnostics));
+        // Unset, it would turn the common ${PWD}/data into a path on the nodes.
+        environment.putIfAbsent("PWD", ".");
+        return new CommitProject(
+                ComposeLoader.load(
+                        new ComposeInput(stack, sources, files, List.of(), environment, Set.of(), Set.of()),
+                        diagnostics),
+                files);
+    }
+
+    private static List<String> defaultFiles(CheckoutFiles files) throws IOException {
+        if (DEFAULT_FILES.stream().noneMatch(file -> files.kind(file).isFile())) {
+            throw new IOException("the commit has no compose.yaml or docker-compose.yml in \"" + files.describe(".")
+                    + "\"; add one, or follow the stack with another --path");
+        }
+        return Stream.of(".", ".override.")
+                .flatMap(infix -> DEFAULT_FILES.stream()
+                        .map(file -> file.replace(".", infix))
+                        .filter(file -> files.kind(file).isFile())
+                        .limit(1))
+                .toList();
+    }
+
+    /** Converts the project, and checks the paths that the deployment opens by itself. */
+    StackModel convert(DeployedStack deployed, Diagnostics diagnostics) throws IOException {
+        StackModel stack =
+                StackConverter.convert(project, new BindOptions(RelativeBinds.SHIP, Set.of()), deployed, diagnostics);
+        for (Shipment shipment : stack.shipments()) {
+            try {
+                var _ = files.resolve(shipment.path());
+            } catch (IOException e) {
+                diagnostics.error(shipment.origin(), String.valueOf(e.getMessage()));
+            }
+        }
+        for (StackModel.Data data : stack.data()) {
+            if (data.kind() == StackModel.DataKind.CONFIG
+                    && SopsDecryptor.isEncrypted(Base64.getDecoder().decode(new JsonView(data.spec()).text("Data")))) {
+                diagnostics.note(
+                        data.origin(),
+                        "the file stays encrypted, because other users can read configs; to decrypt it, make it a secret");
+            }
+        }
+        diagnostics.requireNoErrors();
+        return stack;
+    }
+
+    /** Returns the inputs of the stack's builds, by the name of their service. */
+    Map<String, BuildInputs> builds(StackModel stack, Diagnostics diagnostics) throws IOException {
+        Map<String, BuildInputs> builds = new HashMap<>();
+        for (StackModel.Service service : stack.services()) {
+            if (service.build() != null) {
+                builds.put(
+                        service.name(), BuildInputs.read(this, service.origin().get("build"), diagnostics));
+            }
+        }
+        diagnostics.requireNoErrors();
+        return builds;
+    }
+}

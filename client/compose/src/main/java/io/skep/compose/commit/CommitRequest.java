@@ -1,0 +1,68 @@
+package io.skep.compose.commit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.backup.file.age.AgePrivateKey;
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.StackDeployer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The daemon's request to {@link CommitDeployer}.
+ *
+ * @param id the same when a new leader repeats the deployment
+ * @param checkout a directory with the commit's files
+ * @param path the project's directory or Compose file in it
+ * @param timeout for the tasks to come up
+ * @param envFile in Base64
+ * @param logins the header {@code X-Registry-Auth} by registry host
+ */
+record CommitRequest(
+        String id,
+        Path socket,
+        String stack,
+        String commit,
+        Path checkout,
+        String path,
+        boolean safe,
+        boolean prune,
+        Duration timeout,
+        String envFile,
+        Map<String, String> logins,
+        List<AgePrivateKey> ageKeys) {
+    static CommitRequest parse(String line) throws IOException {
+        JsonView json = JsonView.read(line.getBytes(UTF_8));
+        long seconds = json.number("TimeoutSeconds");
+        return new CommitRequest(
+                json.text("ID"),
+                Path.of(json.text("Socket")),
+                json.text("Stack"),
+                json.text("Commit"),
+                checkout(json.text("Checkout")),
+                json.text("Path"),
+                json.flag("Safe"),
+                json.flag("Prune"),
+                seconds == 0 ? StackDeployer.TIMEOUT_DEFAULT : Duration.ofSeconds(seconds),
+                json.text("EnvFile"),
+                json.texts("Logins"),
+                json.text("AgeKey").isEmpty() ? List.of() : AgePrivateKey.parseFile(json.text("AgeKey")));
+    }
+
+    /** An empty path would mean the daemon's working directory. */
+    private static Path checkout(String path) throws IOException {
+        if (!path.startsWith("/")) {
+            throw new IOException("invalid checkout \"" + path + "\": expected an absolute path");
+        }
+        return Path.of(path).toRealPath();
+    }
+
+    /** Names the commit, and omits the credentials. */
+    @Override
+    public String toString() {
+        return "commit " + commit.substring(0, Math.min(commit.length(), 7));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.commit;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.sops;
+
+import org.jspecify.annotations.NullMarked;

@@ -35,12 +35,12 @@ public record FileStatus(
     public static final int TYPE_REGULAR = 0100000;
     public static final int TYPE_SYMLINK = 0120000;
 
-    private static final int BYTES = 256;
-    private static final int BASIC_STATS = 0x7ff;
+    static final int BYTES = 256;
+    static final int BASIC_STATS = 0x7ff;
     private static final int AT_FDCWD = -100;
-    private static final int AT_SYMLINK_NOFOLLOW = 0x100;
+    static final int AT_SYMLINK_NOFOLLOW = 0x100;
     private static final int AT_EMPTY_PATH = 0x1000;
-    private static final MemorySegment STATX = NativeCall.function("statx");
+    static final MemorySegment STATX = NativeCall.function("statx");
 
     /** Returns the status of the file at a path. */
     public static FileStatus of(String path, boolean follow) throws LinuxException {

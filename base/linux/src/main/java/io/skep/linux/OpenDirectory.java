@@ -59,6 +59,10 @@ public final class OpenDirectory implements Closeable {
         this.prefix = "/proc/self/fd/" + descriptor + "/";
     }
 
+    int descriptor() {
+        return descriptor;
+    }
+
     /** Opens a directory at a trusted path. */
     public static OpenDirectory of(Path path) throws LinuxException {
         return new OpenDirectory(LinuxFiles.open(path, LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY));

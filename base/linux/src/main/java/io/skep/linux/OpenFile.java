@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** An open regular file, with the system calls for sparse files and writeback that the JDK lacks. */
 public final class OpenFile implements Closeable {
     private static final int SEEK_DATA = 3;
+    private static final int FICLONE = 0x40049409;
 
     /** FALLOC_FL_KEEP_SIZE and FALLOC_FL_PUNCH_HOLE. */
     private static final int PUNCH_HOLE = 1 | 2;
@@ -20,6 +21,7 @@ public final class OpenFile implements Closeable {
     private static final MemorySegment FTRUNCATE = NativeCall.function("ftruncate");
     private static final MemorySegment FALLOCATE = NativeCall.function("fallocate");
     private static final MemorySegment SYNC_FILE_RANGE = NativeCall.function("sync_file_range");
+    private static final MemorySegment IOCTL = NativeCall.function("ioctl");
     private static final MemorySegment FSYNC = NativeCall.function("fsync");
 
     private final int descriptor;
@@ -73,6 +75,13 @@ public final class OpenFile implements Closeable {
                 throw call.failure("seek");
             }
             return found;
+        }
+    }
+
+    /** Makes this file share the blocks of another (a reflink); returns false if the file system cannot. */
+    public boolean cloneFrom(OpenFile source) {
+        try (NativeCall call = new NativeCall()) {
+            return call.call(IOCTL, descriptor, FICLONE, source.descriptor) == 0;
         }
     }
 

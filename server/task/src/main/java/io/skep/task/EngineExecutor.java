@@ -119,13 +119,19 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     /** Follows Docker's pull policy: a tag is always pulled, and a digest only if it is not present locally. */
     private static TaskImages pull(Engine engine) {
         boolean offline = "1".equals(System.getenv("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"));
-        return (image, auth) -> {
-            if (image.startsWith("sha256:")
-                    || ((offline || image.contains("@"))
-                            && engine.images().queries().has(image))) {
-                return;
+        return new TaskImages() {
+            @Override
+            public void pull(String image, String auth) throws InterruptedException {
+                if (image.startsWith("sha256:") || ((offline || image.contains("@")) && has(image))) {
+                    return;
+                }
+                engine.images().distribution().pull(image, "", auth, progress -> {});
             }
-            engine.images().distribution().pull(image, "", auth, progress -> {});
+
+            @Override
+            public boolean has(String image) {
+                return engine.images().queries().has(image);
+            }
         };
     }
 
@@ -153,7 +159,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.trees = trees;
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.volumeOperator =
-                new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs, volumesDirectory, execRoot);
+                new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;

@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import java.util.stream.Stream;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
@@ -38,6 +39,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
     private final EngineVolumeJobs jobs;
+private final TaskImages images;
     private final Path volumesDirectory;
     private final Path execRoot;
 
@@ -48,12 +50,13 @@ final class EngineVolumeOperator implements VolumeOperator {
             Supplier<Containers> containers,
             Supplier<Volumes> volumes,
             TaskVolumes claims,
-            EngineVolumeJobs jobs,
+            EngineVolumeJobs jobs, TaskImages images,
             Path volumesDirectory,
             Path execRoot) {
         this.volumesDirectory = volumesDirectory;
         this.execRoot = execRoot;
         this.jobs = jobs;
+this.images = images;
         this.claims = claims;
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
@@ -61,18 +64,49 @@ final class EngineVolumeOperator implements VolumeOperator {
 
     private VolumeWorker worker(VolumeOperation operation, Context context) {
         return switch (operation.getKindCase()) {
-            case SEND -> new MoveSource(operation, context, volumes, users, claims, execRoot);
+            case SEND -> new MoveSource(operation, context, volumes, passes(operation, context), execRoot);
             case RECEIVE ->
                 operation.getReceive().getRelayId().isEmpty()
                         ? () -> {}
                         : new MoveTarget(operation, context, volumes, users);
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
             case JOB -> jobs.worker(operation, context, claims);
-            case PULL, CHECKPOINT, RESTORE_CHECKPOINT, DISCARD_CHECKPOINT, KIND_NOT_SET ->
+            case PULL -> () -> pull(operation.getPull());
+case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context));
+case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
+case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
+case KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
                 };
         };
+    }
+
+    private VolumePasses passes(VolumeOperation operation, Context context) {
+        return new VolumePasses(operation, context, volumes, users, claims);
+    }
+
+    private void pull(VolumeOperation.Pull pull) throws IOException, InterruptedException {
+        for (VolumeOperation.Pull.Image image : pull.getImagesList()) {
+            String cause = "no such image";
+            try {
+                images.pull(image.getReference(), image.getRegistryAuth());
+            } catch (EngineException e) {
+                cause = e.text();
+            }
+            if (!images.has(image.getReference())) {
+                throw new IOException("failed to pull " + image.getReference() + ": " + cause);
+            }
+        }
+    }
+
+    private void discardCheckpoint(VolumeOperation operation) throws IOException {
+        for (VolumeClaim claim : operation.getVolumesList()) {
+            Volume volume = volumes.get().find(claim.getName());
+            if (volume != null) {
+                volumes.get().checkpoints().discard(volume, operation.getDiscardCheckpoint()::equals);
+            }
+        }
     }
 
     /** Leaves a volume of the same name alone unless it is marked as a copy of this one. */
@@ -130,13 +164,13 @@ final class EngineVolumeOperator implements VolumeOperator {
             LOG.warn(
                     "volume: operation failed: operation.id={} volume.name={}: {}",
                     operation.getId(),
-                    operation.getVolumes(0).getName(),
+                    operation.getVolumesCount() == 0 ? "" : operation.getVolumes(0).getName(),
                     DumpFailure.withoutOutput(String.valueOf(e.getMessage())),
                     expected ? null : e);
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.FAILED)
                     .setError(expected ? String.valueOf(e.getMessage()) : "internal error: " + e)
-                    .setRetryable(e instanceof RelayConnection.LostException)
+                    .setRetryable(worker.isRetryable(e))
                     .build();
         }
     }
@@ -160,10 +194,12 @@ final class EngineVolumeOperator implements VolumeOperator {
     @Override
     public void retain(List<VolumeOperation> operations) {
         Set<String> staged = operations.stream()
-                .filter(operation -> operation.hasReceive() || operation.hasJob())
-                .map(operation -> operation.hasJob()
-                        ? operation.getId()
-                        : operation.getReceive().getMoveId())
+.flatMap(operation -> switch (operation.getKindCase()) {
+case RECEIVE -> Stream.of(operation.getReceive().getMoveId());
+case JOB -> Stream.of(operation.getId());
+case CHECKPOINT -> Stream.of(CheckpointTaker.stagingId(operation));
+default -> Stream.<String>empty();
+})
                 .collect(Collectors.toSet());
         settled = settled.thenRunAsync(
                 () -> clean(staging -> {

@@ -29,58 +29,33 @@ import org.jspecify.annotations.Nullable;
 
 /** The source's side of a move: copies the volumes while their tasks run, and once more after they have stopped. */
 final class MoveSource implements VolumeWorker {
-    /** Passes are repeated until one is this short or hardly shorter than the one before. */
-    private static final Duration PASS_SHORT = Duration.ofMillis(500);
-
-    private static final int LIVE_PASSES_MAX = 5;
-
-    /** Each report is a Raft entry. */
-    private static final Duration PROGRESS_PERIOD = Duration.ofSeconds(2);
-
     private final VolumeOperation operation;
     private final VolumeOperator.Context context;
     private final Supplier<Volumes> volumes;
-    private final Supplier<VolumeUsers> users;
-    private final TaskVolumes claims;
-    private final Path execRoot;
-    private final CountDownLatch tasksStopped = new CountDownLatch(1);
-    private final VolumeProgress.Builder progress = VolumeProgress.newBuilder();
-    private long reportedNanos;
+private final VolumePasses passes;
+private final Path execRoot;
     private @Nullable RelayConnection connection;
 
     MoveSource(
             VolumeOperation operation,
             VolumeOperator.Context context,
             Supplier<Volumes> volumes,
-            Supplier<VolumeUsers> users,
-            TaskVolumes claims,
-            Path execRoot) {
+VolumePasses passes,            Path execRoot) {
         this.execRoot = execRoot;
-        this.claims = claims;
+        this.passes = passes;
         this.operation = operation;
         this.context = context;
         this.volumes = volumes;
-        this.users = users;
-        update(operation);
     }
 
     @Override
     public void update(VolumeOperation next) {
-        if (next.getSend().getLast()) {
-            tasksStopped.countDown();
-        }
-    }
+passes.update(next);
+}
 
     @Override
     public void run() throws IOException, TaskFailure, InterruptedException {
-        List<Volume> sent = new ArrayList<>();
-        SortedMap<String, Path> roots = new TreeMap<>();
-        for (VolumeClaim claim : operation.getVolumesList()) {
-            Volume volume = require(claim);
-            sent.add(volume);
-            roots.put(volume.getName(), Path.of(volume.getMountpoint()));
-        }
-        requireNoWriters(false);
+List<Volume> sent = passes.requireVolumes();
         RelayConnection relay =
                 RelayConnection.open(context, operation.getSend().getRelayId(), operation);
         connection = relay;
@@ -92,76 +67,10 @@ final class MoveSource implements VolumeWorker {
         }
         Path scratch = volumes.get().staging().scratch(execRoot);
         try (TreeSender sender =
-                new TreeSender(roots, scratch, InstantSource.system(), relay.input(), relay.output())) {
-            TreeSize size = sender.begin();
-            progress.setTotalBytes(size.bytes()).setTotalFiles(size.files());
-            catchUp(sender);
-            report(VolumeReport.State.READY);
-            tasksStopped.await();
-            requireNoWriters(true);
-            pass(sender, true);
-        }
-    }
-
-    /** Returns the volume, after the checks that a task would make. One that no task has created yet is empty. */
-    private Volume require(VolumeClaim claim) throws TaskFailure, IOException {
-        claims.mark(claim);
-        Volume volume = volumes.get()
-                .create(CreateVolume.newBuilder()
-                        .setName(claim.getName())
-                        .setDriver(Volumes.LOCAL)
-                        .build());
-        if (!VolumeGeneration.appliesTo(volume)) {
-            throw new IOException(
-                    "volume " + volume.getName() + " has a driver or a device, so its data is not on this node");
-        }
-        // Again, in case it has just been created.
-        claims.mark(claim);
-        return volume;
-    }
-
-    /** The hold stops only tasks, and only those that the managers know to be running. */
-    private void requireNoWriters(boolean includingTasks) throws IOException {
-        for (VolumeClaim claim : operation.getVolumesList()) {
-            for (ContainerRecord container : users.get().running(claim.getName(), MountPoint::getWritable)) {
-                if (includingTasks || !VolumeUsers.isTask(container)) {
-                    throw new IOException("container " + VolumeUsers.name(container) + " writes to volume "
-                            + claim.getName() + "; stop it, and start the move again");
-                }
-            }
-        }
-    }
-
-    private void catchUp(TreeSender sender) throws IOException {
-        long previousNanos = Long.MAX_VALUE;
-        while (tasksStopped.getCount() > 0 && progress.getPass() < LIVE_PASSES_MAX) {
-            long start = System.nanoTime();
-            pass(sender, false);
-            long nanos = System.nanoTime() - start;
-            if (nanos < PASS_SHORT.toNanos() || nanos > previousNanos / 4 * 3) {
-                return;
-            }
-            previousNanos = nanos;
-        }
-    }
-
-    private void pass(TreeSender sender, boolean last) throws IOException {
-        progress.setPass(progress.getPass() + 1).clearBytes().clearFiles();
-        report(VolumeReport.State.RUNNING);
-        sender.pass(last, done -> {
-            progress.setBytes(done.bytes()).setFiles(done.files());
-            if (System.nanoTime() - reportedNanos > PROGRESS_PERIOD.toNanos()) {
-                report(VolumeReport.State.RUNNING);
-            }
-        });
-        progress.setTotalBytes(progress.getBytes()).setTotalFiles(progress.getFiles());
-    }
-
-    private void report(VolumeReport.State state) {
-        reportedNanos = System.nanoTime();
-        var _ = context.report(
-                VolumeReport.newBuilder().setState(state).setProgress(progress).build());
-    }
+                new TreeSender(VolumePasses.roots(sent), scratch, InstantSource.system(), relay.input(), relay.output())) {
+passes.run(sender.begin(), sender::pass);
+}
+}
 
     @Override
     public void close() {

@@ -1,7 +1,6 @@
 package io.skep.task;
 
 /** Pulls the images of tasks. */
-@FunctionalInterface
 interface TaskImages {
     /**
      * Pulls the latest version of an image.
@@ -11,4 +10,7 @@ interface TaskImages {
      * @throws EngineException if the pull fails; the caller may fall back to a local copy
      */
     void pull(String image, String registryAuth) throws InterruptedException;
+
+    /** Returns whether this node has an image. */
+    boolean has(String image);
 }

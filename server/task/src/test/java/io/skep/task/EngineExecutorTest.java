@@ -1,5 +1,9 @@
 package io.skep.task;
 
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.agent.transport.ManagerTransport;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -70,7 +74,7 @@ final class EngineExecutorTest {
     private @Nullable EngineException pullFailure;
 
     /** The task-running part of an agent. */
-    private final class Worker implements AutoCloseable {
+    private final class Worker implements AutoCloseable, TaskImages {
         final EngineExecutor executor;
         final FileTaskStore store;
         final TaskManager manager;
@@ -99,7 +103,7 @@ final class EngineExecutorTest {
                     engine.fixture.directory.resolve("volumes"),
                     engine.fixture.directory,
                     engine.listeners,
-                    this::pull,
+                    this,
                     () -> List.of("local"),
                     new DeviceMonitor(engine.fixture.directory, new CdiSpecs(List.of())),
                     peers -> {},
@@ -110,7 +114,13 @@ final class EngineExecutorTest {
             serially(() -> manager.start(serial));
         }
 
-        private void pull(String image, String auth) {
+@Override
+public boolean has(String image) {
+return image.equals("present");
+}
+
+@Override
+public void pull(String image, String auth) {
             EngineException failure = pullFailure;
             if (failure != null) {
                 throw failure;
@@ -191,6 +201,85 @@ final class EngineExecutorTest {
 
     private List<String> log(String taskId) throws Exception {
         return TestEngine.log(engine.containers().require("web.3." + taskId));
+    }
+
+    /** A volume operation, as the agent starts it. */
+    private final class Operation implements VolumeOperator.Context {
+        private final BlockingQueue<VolumeReport> reports = new LinkedBlockingQueue<>();
+        final VolumeOperator.Execution execution;
+
+        Operation(VolumeOperation.Builder operation) {
+            execution = worker.executor.volumeOperator().start(operation.build(), this);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> report(VolumeReport report) {
+            if (report.getState() != VolumeReport.State.RUNNING) {
+                reports.add(report);
+            }
+            return CompletableFuture.completedFuture(true);
+        }
+
+        @Override
+        public ManagerTransport.Connection connect(String managerId) throws IOException {
+            throw new IOException("no manager");
+        }
+
+        String next() throws InterruptedException {
+            VolumeReport report = reports.take();
+            return (report.getState() + (report.getRetryable() ? " retryable " : " ") + report.getError()).strip();
+        }
+    }
+
+    @Test
+    void pullAheadFailsOnlyWithoutALocalImage() throws Exception {
+        pullFailure = EngineException.notFound("access denied");
+        VolumeOperation.Builder pull = VolumeOperation.newBuilder();
+        pull.getPullBuilder().addImagesBuilder().setReference("present");
+        assertThat(new Operation(pull).next()).isEqualTo("SUCCEEDED");
+        pull.getPullBuilder().addImagesBuilder().setReference("absent");
+        assertThat(new Operation(pull).next()).isEqualTo("FAILED failed to pull absent: access denied");
+    }
+
+    @Test
+    void checkpointHasTheLastWriteAndSurvivesRepeatedOperations() throws Exception {
+        ContainerSpec.Builder spec = ContainerSpec.newBuilder();
+        spec.addMountsBuilder().setType(Mount.Type.VOLUME).setSource("db").setTarget("/db");
+        worker.assign(task("old", spec.clone(), "sleep", "100000"), TaskState.RUNNING);
+        until(TaskState.RUNNING);
+        Path file = Files.writeString(Path.of(engine.volumes().require("db").getMountpoint(), "file"), "early");
+        VolumeOperation.Builder copy = VolumeOperation.newBuilder().setId("update/copy");
+        copy.addVolumesBuilder().setName("db").setUid("uid").setGeneration(1);
+        copy.getCheckpointBuilder().setId("update");
+        VolumeOperation.Builder restore = copy.clone().setId("update/restore");
+        restore.getRestoreCheckpointBuilder().setId("update").setKeptSuffix(".failed");
+
+        Operation interrupted = new Operation(copy);
+        assertThat(interrupted.next()).isEqualTo("READY");
+        interrupted.execution.cancel();
+        assertThat(new Operation(restore).next()).startsWith("FAILED the copy of volume db");
+        Operation copying = new Operation(copy);
+        assertThat(copying.next()).isEqualTo("READY");
+        Files.writeString(file, "last");
+        worker.assign(task("old", spec.clone(), "sleep", "100000"), TaskState.SHUTDOWN);
+        until(TaskState.SHUTDOWN);
+        copy.getCheckpointBuilder().setLast(true);
+        copying.execution.update(copy.build());
+        assertThat(copying.next()).isEqualTo("SUCCEEDED");
+
+        worker.assign(task("new", spec.clone(), "sleep", "100000"), TaskState.RUNNING);
+        until(TaskState.RUNNING);
+        Files.writeString(file, "migrated");
+        assertThat(new Operation(copy).next()).isEqualTo("SUCCEEDED");
+        assertThat(new Operation(restore).next()).startsWith("FAILED retryable container web.3.new uses volume db");
+        worker.assign(task("new", spec.clone(), "sleep", "100000"), TaskState.SHUTDOWN);
+        until(TaskState.SHUTDOWN);
+        assertThat(new Operation(restore).next()).isEqualTo("SUCCEEDED");
+        assertThat(file).hasContent("last");
+        assertThat(Path.of(engine.volumes().require("db.failed").getMountpoint(), "file")).hasContent("migrated");
+
+        assertThat(new Operation(copy.setDiscardCheckpoint("update")).next()).isEqualTo("SUCCEEDED");
+        assertThat(file.resolveSibling("../checkpoints")).isEmptyDirectory();
     }
 
     @Test

@@ -36,6 +36,18 @@ final class RecordInput {
         return parser.parseFrom(buffer, start - length, length);
     }
 
+    /** Copies the next bytes, which must be whole messages, without parsing them. */
+    void transfer(long bytes, RecordOutput out) throws IOException {
+        long left = bytes;
+        while (left > 0) {
+            require(1);
+            int length = (int) Math.min(left, end - start);
+            out.writeRaw(buffer, start, length);
+            start += length;
+            left -= length;
+        }
+    }
+
     private void require(int bytes) throws IOException {
         if (start + bytes > buffer.length) {
             byte[] next = bytes > buffer.length ? new byte[bytes] : buffer;

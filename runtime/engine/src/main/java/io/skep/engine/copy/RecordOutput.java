@@ -21,6 +21,10 @@ final class RecordOutput {
         coded.writeMessageNoTag(message);
     }
 
+    void writeRaw(byte[] bytes, int offset, int length) throws IOException {
+        coded.writeRawBytes(bytes, offset, length);
+    }
+
     void flush() throws IOException {
         coded.flush();
         out.flush();

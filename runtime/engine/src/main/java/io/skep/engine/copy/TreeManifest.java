@@ -1,5 +1,8 @@
 package io.skep.engine.copy;
 
+import com.google.protobuf.CodedOutputStream;
+import io.skep.engine.copy.TreeStamps.Stamp;
+import io.skep.linux.FileStatus;
 import com.google.protobuf.ByteString;
 import io.skep.common.Digests;
 import io.skep.engine.record.TreeBlock;
@@ -20,17 +23,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries and block hashes of a tree, in a temporary file. It is written once and then read sequentially, so its
  * memory does not depend on the size of the tree.
+ *
+ * <p>The file holds exactly the bytes that the digest covers, and {@link TreeStamps} holds the rest. Unchanged entries
+ * are therefore copied to the next manifest without being parsed.
  */
 final class TreeManifest implements Closeable {
     private final RandomAccessFile file;
     private final RecordOutput records;
     private final MessageDigest sha256 = NativeSha256.find().orElseGet(Digests::sha256);
-    private final RecordOutput hashed =
-            new RecordOutput(new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
+    private final TreeStamps stamps;
+    private long writtenBytes;
 
     TreeManifest(Path scratch) throws IOException {
         file = ScratchFiles.create(scratch);
-        records = new RecordOutput(Channels.newOutputStream(file.getChannel()));
+        records = new RecordOutput(new DigestOutputStream(Channels.newOutputStream(file.getChannel()), sha256));
+        try {
+            stamps = new TreeStamps(scratch);
+        } catch (IOException e) {
+            file.close();
+            throw e;
+        }
+    }
+
+    TreeStamps stamps() {
+        return stamps;
     }
 
     /** Stores the manifest of another host, whose inode numbers mean nothing here. */
@@ -38,11 +54,7 @@ final class TreeManifest implements Closeable {
         while (true) {
             TreeRecord record = in.read(TreeRecord.parser());
             switch (record.getKindCase()) {
-                case ENTRY ->
-                    add(record.getEntry().toBuilder()
-                            .clearInode()
-                            .clearChangedNanos()
-                            .build());
+case ENTRY -> add(record.getEntry(), null);
                 case BLOCK -> add(record.getBlock());
                 case KIND_NOT_SET -> {
                     var _ = finish();
@@ -53,24 +65,30 @@ final class TreeManifest implements Closeable {
     }
 
     void send(RecordOutput out) throws IOException {
-        RecordInput in = rewind();
-        TreeRecord record;
-        do {
-            record = in.read(TreeRecord.parser());
-            out.write(record);
-        } while (record.getKindCase() != TreeRecord.KindCase.KIND_NOT_SET);
+        Cursor cursor = read();
+        while (cursor.path() != null) {
+            out.write(TreeRecord.newBuilder().setEntry(cursor.takeEntry()).build());
+            for (; cursor.block() != null; cursor.advance()) {
+                out.write(cursor.record);
+            }
+        }
+        out.write(TreeRecord.getDefaultInstance());
         out.flush();
     }
 
-    void add(TreeEntry entry) throws IOException {
-        records.write(TreeRecord.newBuilder().setEntry(entry).build());
-        hashed.write(verified(entry));
+    /** @param status null for the entry of another host */
+    void add(TreeEntry entry, @Nullable FileStatus status) throws IOException {
+        stamps.add(Stamp.of(entry, status), writtenBytes);
+        write(verified(entry));
     }
 
     void add(TreeBlock block) throws IOException {
-        TreeRecord record = TreeRecord.newBuilder().setBlock(block).build();
+        write(TreeRecord.newBuilder().setBlock(block).build());
+    }
+
+    private void write(TreeRecord record) throws IOException {
         records.write(record);
-        hashed.write(record);
+        writtenBytes += CodedOutputStream.computeMessageSizeNoTag(record);
     }
 
     /** Returns the part of an entry that is the same on both hosts. */
@@ -82,20 +100,18 @@ final class TreeManifest implements Closeable {
 
     /** Ends the manifest and returns its digest, which is equal for identical trees. */
     ByteString finish() throws IOException {
+        stamps.flush();
+        records.flush();
+        ByteString digest = ByteString.copyFrom(sha256.digest());
         records.write(TreeRecord.getDefaultInstance());
         records.flush();
-        hashed.flush();
-        return ByteString.copyFrom(sha256.digest());
-    }
-
-    private RecordInput rewind() throws IOException {
-        file.seek(0);
-        return new RecordInput(Channels.newInputStream(file.getChannel()));
+        return digest;
     }
 
     /** Starts reading from the beginning. Earlier cursors become invalid. */
     Cursor read() throws IOException {
-        return new Cursor(rewind());
+file.seek(0);
+return new Cursor(new RecordInput(Channels.newInputStream(file.getChannel())));
     }
 
     /** Describes the first difference between the manifests of a tree and its copy. */
@@ -128,14 +144,16 @@ final class TreeManifest implements Closeable {
 
     @Override
     public void close() throws IOException {
-        file.close();
+try (stamps) { file.close(); }
     }
 
     /** A position in a manifest: at an entry, at a block of the last entry, or at the end. */
-    static final class Cursor {
+    final class Cursor {
+private final TreeStamps.StampReader reader = stamps.read();
         private final RecordInput in;
         private TreeRecord record = TreeRecord.getDefaultInstance();
         private @Nullable String path;
+private @Nullable Stamp stamp;
 
         private Cursor(RecordInput in) throws IOException {
             this.in = in;
@@ -143,6 +161,13 @@ final class TreeManifest implements Closeable {
         }
 
         void advance() throws IOException {
+            readRecord();
+            if (!record.hasBlock()) {
+                stamp = reader.next();
+            }
+        }
+
+        private void readRecord() throws IOException {
             record = in.read(TreeRecord.parser());
             path = record.hasEntry() ? TreePaths.decode(record.getEntry().getPath()) : null;
         }
@@ -158,9 +183,39 @@ final class TreeManifest implements Closeable {
 
         /** Returns the entry of {@link #path}, and moves to its first block. */
         TreeEntry takeEntry() throws IOException {
-            TreeEntry entry = record.getEntry();
+            Stamp local = Objects.requireNonNull(stamp);
+            TreeEntry entry = record.getEntry().toBuilder().setInode(local.inode()).setChangedNanos(local.changedNanos())
+                .setAccessedSeconds(local.accessedSeconds()).setAccessedNanos(local.accessedNanos()).setSparse(local.sparse()).build();
             advance();
             return entry;
+        }
+
+        /** Returns the index of the entry of {@link #path}. */
+        int index() {
+            return reader.index();
+        }
+
+        /**
+         * Copies the entry of {@link #path} and all below it to another manifest, and moves past them.
+         *
+         * @param siblingsEnd the entry's siblings before this index are copied too
+         */
+        TreeSize copyTo(TreeManifest next, int siblingsEnd) throws IOException {
+            int depth = Objects.requireNonNull(stamp).depth();
+            long shift = next.writtenBytes - reader.offset();
+            int first = index();
+            long diskBytes = 0;
+            do {
+                next.stamps.add(stamp, reader.offset() + shift);
+                diskBytes += stamp.diskBytes();
+                stamp = reader.next();
+            } while (stamp != null && (stamp.depth() > depth || (stamp.depth() == depth && index() < siblingsEnd)));
+            long end = (stamp == null ? writtenBytes : reader.offset()) + shift;
+            next.write(record);
+            in.transfer(end - next.writtenBytes, next.records);
+            next.writtenBytes = end;
+            readRecord();
+            return new TreeSize(diskBytes, index() - first);
         }
 
         /** Returns the current block, or null after the last one of an entry. */

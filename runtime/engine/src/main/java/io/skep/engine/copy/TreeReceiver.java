@@ -22,17 +22,11 @@ import java.util.TreeMap;
  * <p>It keeps no state but the copy. After an interruption it hashes what is there, and the source sends the rest.
  */
 public final class TreeReceiver implements Closeable {
-    /** A copy leaves 5 % of the file system free, or this much if that is less. */
-    private static final long RESERVE_BYTES_MAX = 1L << 30;
-
-    private static final long SPACE_CHECK_BYTES = 16 << 20;
-    private static final int FILE_BYTES_MIN = 4096;
-
     private final Path directory;
     private final SortedMap<String, Path> roots = new TreeMap<>();
     private final RecordInput in;
     private final RecordOutput out;
-    private final FileStore disk;
+    private final SpaceGuard space;
     private TreeManifest manifest;
 
     /**
@@ -46,7 +40,7 @@ public final class TreeReceiver implements Closeable {
         names.forEach(name -> roots.put(name, directory.resolve(name)));
         this.in = new RecordInput(in);
         this.out = new RecordOutput(out);
-        this.disk = Files.getFileStore(directory);
+        this.space = new SpaceGuard(directory, "free up space or choose another node");
         this.manifest = new TreeManifest(directory);
         var _ = manifest.finish();
     }
@@ -54,7 +48,7 @@ public final class TreeReceiver implements Closeable {
     /** Receives passes. Returns when the last one is on disk and verified. Needs a platform thread. */
     public void receive() throws IOException {
         long offeredBytes = in.read(TreeChange.parser()).getOffer().getBytes();
-        requireSpace(Math.max(0, offeredBytes - TreeSize.of(roots).bytes()));
+        space.require(Math.max(0, offeredBytes - TreeSize.of(roots).bytes()));
         try (TreeWriter writer = new TreeWriter(directory, roots.keySet())) {
             var _ = scan();
             manifest.send(out);
@@ -69,20 +63,13 @@ public final class TreeReceiver implements Closeable {
     }
 
     private TreeChange.PassEnd receivePass(TreeWriter writer) throws IOException {
-        long uncheckedBytes = 0;
         while (true) {
             TreeWalker.checkInterrupted();
             TreeChange change = in.read(TreeChange.parser());
             if (change.hasPassEnd()) {
                 return change.getPassEnd();
             }
-            // The volume may grow during the copy, and so may everything else on this disk.
-            uncheckedBytes +=
-                    Math.max(FILE_BYTES_MIN, change.getWrite().getContent().size());
-            if (uncheckedBytes >= SPACE_CHECK_BYTES) {
-                requireSpace(uncheckedBytes);
-                uncheckedBytes = 0;
-            }
+space.beforeWrite(change.getWrite().getContent().size());
             writer.apply(change);
         }
     }
@@ -104,22 +91,8 @@ public final class TreeReceiver implements Closeable {
         try (TreeManifest previous = manifest) {
             manifest = next;
             try (TreeScanner scanner = new TreeScanner(previous, next, directory, (_, _) -> true, _ -> {}, _ -> {})) {
-                return scanner.scan(roots);
+                return scanner.scan(roots, true);
             }
-        }
-    }
-
-    private void requireSpace(long bytes) throws IOException {
-        long reserve = Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
-        long free = disk.getUsableSpace();
-        if (bytes > free - reserve) {
-            throw new IOException(String.format(
-                    Locale.ROOT,
-                    "not enough free space: %,d MiB are needed and %,d MiB must stay free, but %,d MiB are available;"
-                            + " free up space or choose another node",
-                    Math.ceilDiv(bytes, 1 << 20),
-                    reserve >> 20,
-                    free >> 20));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.skep.engine.copy;
 
+import io.skep.engine.copy.ChangeFinder.Purpose;
+import java.util.BitSet;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.skep.common.Digests;
@@ -32,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  * manifest into it. The source sends these changes; the target scans its copy to verify it.
  *
  * <p>A file is not read again while its inode and ctime equal those in the previous manifest. Unlike the mtime, the
- * ctime cannot be set. {@link Stability} decides when that is safe.
+ * ctime cannot be set. {@link Stability} decides when that is safe. A {@link ChangeFinder} compares them first, so that the pass visits only the changed entries and the directories above them.
  */
 final class TreeScanner implements Closeable {
     static final int BLOCK_BYTES = 128 << 10;
 
-    /** Extended attributes that each host assigns itself. */
-    static final Set<String> HOST_ATTRIBUTES = Set.of("security.selinux", "security.ima", "security.evm");
+    /** Extended attributes that each host assigns itself. XFS lists each ACL a second time, in its own format. */
+    static final Set<String> HOST_ATTRIBUTES = Set.of("security.selinux", "security.ima", "security.evm", "trusted.SGI_ACL_FILE", "trusted.SGI_ACL_DEFAULT");
 
     private static final byte[] ZEROS = new byte[BLOCK_BYTES];
 
@@ -46,6 +48,11 @@ final class TreeScanner implements Closeable {
     @FunctionalInterface
     interface Changes {
         void accept(TreeChange change) throws IOException;
+
+        /** Copies a new or changed file, whose blocks are then not hashed; or returns false to receive its changes. */
+        default boolean copy(OpenFile file, TreeEntry entry, boolean exists) throws IOException {
+            return false;
+        }
     }
 
     /** Decides whether a file's ctime will reveal every change after the file is read. */
@@ -55,6 +62,7 @@ final class TreeScanner implements Closeable {
     }
 
     private final TreeManifest.Cursor previous;
+    private final TreeStamps previousStamps;
     private final TreeManifest manifest;
     private final Stability stability;
     private final Changes changes;
@@ -64,6 +72,8 @@ final class TreeScanner implements Closeable {
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment buffer = arena.allocate(BLOCK_BYTES);
     private final byte[] block = new byte[BLOCK_BYTES];
+    private BitSet changed = new BitSet();
+    private boolean trustsDirectories;
     private long emitted;
     private long bytes;
     private long files;
@@ -77,6 +87,7 @@ final class TreeScanner implements Closeable {
             Consumer<TreeSize> progress)
             throws IOException {
         this.previous = previous.read();
+this.previousStamps = previous.stamps();
         this.manifest = manifest;
         this.links = new HardLinks(scratch);
         this.stability = stability;
@@ -84,8 +95,14 @@ final class TreeScanner implements Closeable {
         this.progress = progress;
     }
 
-    /** Scans the trees and returns the digest of the manifest. */
-    ByteString scan(SortedMap<String, Path> roots) throws IOException {
+    /**
+     * Scans the trees and returns the digest of the manifest.
+     *
+     * @param quiet whether nothing writes to the trees meanwhile
+     */
+    ByteString scan(SortedMap<String, Path> roots, boolean quiet) throws IOException {
+        changed = new ChangeFinder(previousStamps, roots, quiet ? Purpose.QUIET_PASS : Purpose.LIVE_PASS).find();
+trustsDirectories = ChangeFinder.supports(roots.values());
         TreeWalker.visitRoots(roots, this::visit);
         while (previous.path() != null) {
             deletePrevious();
@@ -97,7 +114,7 @@ final class TreeScanner implements Closeable {
         long before = bytes;
         ByteString linked = status.isDirectory() || status.links() < 2 ? null : links.find(status);
         if (linked != null) {
-            visitHardLink(location, linked);
+            visitHardLink(location, status, linked);
         } else if (status.isDirectory()) {
             visitDirectory(location, status);
             before = bytes;
@@ -109,14 +126,13 @@ final class TreeScanner implements Closeable {
     }
 
     /** Always emitted, because the first path may have a new inode on the target. */
-    private void visitHardLink(Location location, ByteString linked) throws IOException {
+    private void visitHardLink(Location location, FileStatus status, ByteString linked) throws IOException {
         var _ = takePrevious(location.path());
         skipPreviousBelow(location.path());
-        TreeEntry entry = TreeEntry.newBuilder()
-                .setPath(TreePaths.encode(location.path()))
+        TreeEntry entry = newEntry(location, status, stability.isStable(status, null))
                 .setMetadata(TreeMetadata.newBuilder().setHardLinkTo(linked))
                 .build();
-        manifest.add(entry);
+        manifest.add(entry, status);
         emit(TreeChange.newBuilder().setCreate(entry));
     }
 
@@ -128,11 +144,11 @@ final class TreeScanner implements Closeable {
             return;
         }
         long before = emitted;
-        manifest.add(entry);
+        manifest.add(entry, status);
         if (old == null || type(old) != FileStatus.TYPE_DIRECTORY) {
             emit(TreeChange.newBuilder().setCreate(entry));
         }
-        TreeWalker.visitChildren(location, this::visit);
+        TreeWalker.visitChildren(location, trustsDirectories && isUnchanged(old, status) ? new KnownNames(location.path()) : listing -> nextListed(location.path(), listing), this::visit);
         for (String path = previous.path();
                 path != null && TreePaths.isBelow(path, location.path());
                 path = previous.path()) {
@@ -142,6 +158,50 @@ final class TreeScanner implements Closeable {
         if (emitted > before || !isSame(old, entry)) {
             emit(TreeChange.newBuilder().setMetadata(entry));
         }
+    }
+
+    /** Returns the next new or changed name in a listing, and keeps the unchanged entries before it. */
+    private @Nullable String nextListed(String directory, SortedNames listing) throws IOException {
+        for (String name = listing.next(); name != null; name = listing.next()) {
+            if (!seekPrevious(directory + "/" + name) || changed.get(previous.index())) {
+                return name;
+            }
+            keepPrevious(0);
+        }
+        return null;
+    }
+
+    /** Like {@link #nextListed}, for a directory that has the same names as in the previous manifest. */
+    private final class KnownNames implements TreeWalker.Selection {
+        private final String directory;
+        private String selected = "";
+
+        KnownNames(String directory) {
+            this.directory = directory;
+        }
+
+        @Override
+        public @Nullable String next(SortedNames listing) throws IOException {
+            for (String path = previous.path(); path != null && TreePaths.isBelow(path, directory); path = previous.path()) {
+                if (path.equals(selected)) {
+                    // It disappeared before its visit.
+                    deletePrevious();
+                } else if (changed.get(previous.index())) {
+                    selected = path;
+                    return path.substring(directory.length() + 1);
+                } else {
+                    int end = changed.nextSetBit(previous.index());
+                    keepPrevious(end < 0 ? Integer.MAX_VALUE : end);
+                }
+            }
+            return null;
+        }
+    }
+
+    private void keepPrevious(int siblingsEnd) throws IOException {
+        TreeSize kept = previous.copyTo(manifest, siblingsEnd);
+        bytes += kept.bytes();
+        files += kept.files();
     }
 
     /** Visits anything but a directory; returns false if it has disappeared. */
@@ -160,7 +220,7 @@ final class TreeScanner implements Closeable {
         } else {
             entry = describe(location, status, old, null);
             if (entry != null) {
-                keepContent(old, entry);
+                keepContent(old, entry, status);
             }
         }
         if (entry == null) {
@@ -183,8 +243,8 @@ final class TreeScanner implements Closeable {
     }
 
     /** Handles an unchanged regular file, or a file without content. */
-    private void keepContent(@Nullable TreeEntry old, TreeEntry entry) throws IOException {
-        manifest.add(entry);
+    private void keepContent(@Nullable TreeEntry old, TreeEntry entry, FileStatus status) throws IOException {
+        manifest.add(entry, status);
         if (type(entry) == FileStatus.TYPE_REGULAR) {
             for (TreeBlock known = previous.block(); known != null; known = previous.block()) {
                 manifest.add(known);
@@ -199,8 +259,12 @@ final class TreeScanner implements Closeable {
     }
 
     private void readContent(OpenFile file, @Nullable TreeEntry old, TreeEntry entry) throws IOException {
-        manifest.add(entry);
+        manifest.add(entry, file.status());
         boolean exists = old != null && type(old) == FileStatus.TYPE_REGULAR;
+        if (changes.copy(file, entry, exists)) {
+            emitted++;
+            return;
+        }
         FileEdit edit = new FileEdit(entry, exists);
         long size = entry.getMetadata().getSize();
         if (!exists || old == null || old.getMetadata().getSize() != size) {
@@ -291,16 +355,8 @@ final class TreeScanner implements Closeable {
     /** Returns the entry for a file, or null if it has disappeared. */
     private @Nullable TreeEntry describe(
             Location location, FileStatus status, @Nullable TreeEntry old, @Nullable OpenFile file) throws IOException {
-        Instant accessed = status.accessed();
-        TreeEntry.Builder entry = TreeEntry.newBuilder()
-                .setPath(TreePaths.encode(location.path()))
-                .setAccessedSeconds(accessed.getEpochSecond())
-                .setAccessedNanos(accessed.getNano())
-                .setSparse(status.allocatedBytes() < status.sizeBytes());
         boolean unchanged = isUnchanged(old, status);
-        if (unchanged || stability.isStable(status, file)) {
-            entry.setInode(status.inode()).setChangedNanos(status.changedNanos());
-        }
+        TreeEntry.Builder entry = newEntry(location, status, unchanged || stability.isStable(status, file));
         try {
             return entry.setMetadata(old != null && unchanged ? old.getMetadata() : metadata(location, status))
                     .build();
@@ -310,6 +366,17 @@ final class TreeScanner implements Closeable {
             }
             throw e;
         }
+    }
+
+    /** Returns an entry without its metadata. */
+    static TreeEntry.Builder newEntry(Location location, FileStatus status, boolean stable) {
+        Instant accessed = status.accessed();
+        TreeEntry.Builder entry = TreeEntry.newBuilder()
+                .setPath(TreePaths.encode(location.path()))
+                .setAccessedSeconds(accessed.getEpochSecond())
+                .setAccessedNanos(accessed.getNano())
+                .setSparse(status.allocatedBytes() < status.sizeBytes());
+        return stable ? entry.setInode(status.inode()).setChangedNanos(status.changedNanos()) : entry;
     }
 
     private static TreeMetadata metadata(Location location, FileStatus status) throws LinuxException {
@@ -356,14 +423,18 @@ final class TreeScanner implements Closeable {
 
     /** Deletes the previous entries before a path, and returns the one at it, if any. */
     private @Nullable TreeEntry takePrevious(String path) throws IOException {
+        return seekPrevious(path) ? previous.takeEntry() : null;
+    }
+
+    private boolean seekPrevious(String path) throws IOException {
         for (String next = previous.path(); next != null; next = previous.path()) {
             int order = TreePaths.compare(next, path);
             if (order >= 0) {
-                return order == 0 ? previous.takeEntry() : null;
-            }
-            deletePrevious();
-        }
-        return null;
+                return order == 0;
+}
+deletePrevious();
+}
+return false;
     }
 
     private void deletePrevious() throws IOException {

@@ -26,15 +26,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Its methods block in system calls, so they need a platform thread. Interrupting it cancels the copy.
  */
 public final class TreeSender implements Closeable {
-    /** A ctime this recent may not change at the next write, because file systems round it to as much as a second. */
-    private static final Duration RECENT = Duration.ofSeconds(2);
-
     private final SortedMap<String, Path> roots;
     private final Path scratch;
-    private final InstantSource clock;
     private final RecordInput in;
     private final RecordOutput out;
-    private final boolean tracksMappedWrites;
+    private final LiveStability stability;
 
     /** The manifest of the target's copy. */
     private TreeManifest sent;
@@ -53,20 +49,10 @@ public final class TreeSender implements Closeable {
             throws IOException {
         this.roots = roots;
         this.scratch = scratch;
-        this.clock = clock;
         this.in = new RecordInput(in);
         this.out = new RecordOutput(out);
-        this.tracksMappedWrites = !isInMemory(roots.values());
+        this.stability = new LiveStability(roots.values(), clock);
         this.sent = new TreeManifest(scratch);
-    }
-
-    private static boolean isInMemory(Collection<Path> roots) throws IOException {
-        for (Path root : roots) {
-            if (Files.getFileStore(root).type().equals("tmpfs")) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** Measures the trees, lets the target check its free space, and learns what it has from an earlier attempt. */
@@ -91,8 +77,8 @@ public final class TreeSender implements Closeable {
         try (TreeManifest previous = sent) {
             sent = next;
             try (TreeScanner scanner = new TreeScanner(
-                    previous, next, scratch, last ? (_, _) -> false : this::isStable, out::write, progress)) {
-                digest = scanner.scan(roots);
+                    previous, next, scratch, last ? (_, _) -> false : stability, out::write, progress)) {
+                digest = scanner.scan(roots, last);
             }
         }
         out.write(TreeChange.newBuilder()
@@ -110,21 +96,6 @@ public final class TreeSender implements Closeable {
     /** Returns the digest of the trees in the latest pass. */
     ByteString digest() {
         return digest;
-    }
-
-    /**
-     * A write through a memory mapping updates the ctime only if the page is clean, so the file is written back before
-     * it is read. That does nothing on tmpfs.
-     */
-    private boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOException {
-        Instant changed = Instant.ofEpochSecond(0, status.changedNanos());
-        if (!tracksMappedWrites || changed.isAfter(clock.instant().minus(RECENT))) {
-            return false;
-        }
-        if (file != null) {
-            file.writeBack(true);
-        }
-        return true;
     }
 
     @Override

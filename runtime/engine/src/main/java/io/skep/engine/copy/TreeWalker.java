@@ -1,5 +1,6 @@
 package io.skep.engine.copy;
 
+import org.jspecify.annotations.Nullable;
 import io.skep.linux.FileStatus;
 import io.skep.linux.LinuxException;
 import io.skep.linux.OpenDirectory;
@@ -29,6 +30,13 @@ final class TreeWalker {
      */
     record Location(OpenDirectory parent, String name, String path, long budgetBytes) {}
 
+    /** Chooses the entries of a directory that are visited. */
+    @FunctionalInterface
+    interface Selection {
+        /** Returns the next name, or null after the last. The directory is listed only if the listing is read. */
+        @Nullable String next(SortedNames listing) throws IOException;
+    }
+
     private TreeWalker() {}
 
     /** Visits the roots that exist. */
@@ -46,6 +54,10 @@ final class TreeWalker {
 
     /** Visits the entries of a directory; none if it is no longer a directory. */
     static void visitChildren(Location directory, Visitor visitor) throws IOException {
+        visitChildren(directory, SortedNames::next, visitor);
+    }
+
+    static void visitChildren(Location directory, Selection selection, Visitor visitor) throws IOException {
         OpenDirectory opened;
         try {
             opened = directory.parent().openDirectory(directory.name());
@@ -57,7 +69,7 @@ final class TreeWalker {
         }
         try (opened) {
             SortedNames names = new SortedNames(opened, directory.budgetBytes());
-            for (String name = names.next(); name != null; name = names.next()) {
+            for (String name = selection.next(names); name != null; name = selection.next(names)) {
                 visit(new Location(opened, name, directory.path() + "/" + name, names.remainingBytes()), visitor);
             }
         }

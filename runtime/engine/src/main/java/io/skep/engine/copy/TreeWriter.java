@@ -37,6 +37,7 @@ final class TreeWriter implements Closeable {
     private final OpenDirectory top;
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment buffer = arena.allocate(BLOCK_BYTES);
+    private final MemorySegment present = arena.allocate(BLOCK_BYTES);
     private final MemorySegment zeros = arena.allocate(BLOCK_BYTES);
     private final Set<String> unsynced = new LinkedHashSet<>();
 
@@ -76,6 +77,52 @@ final class TreeWriter implements Closeable {
         } catch (LinuxException e) {
             throw TreePaths.failure(path, e);
         }
+    }
+
+    /** Creates or updates a file from one on this host: as a reflink, or else by writing the blocks that differ. */
+    void copy(OpenFile source, TreeEntry entry, boolean exists, SpaceGuard space) throws IOException {
+        if (exists) {
+            patch(entry);
+        } else {
+            create(entry);
+        }
+        space.beforeWrite(0);
+        long size = entry.getMetadata().getSize();
+        if (openFile().cloneFrom(source)) {
+            writtenBytes = size;
+        } else {
+            long offset = nextData(source, 0);
+            while (offset < size) {
+                long index = offset / BLOCK_BYTES;
+                copyBlock(source, index, space);
+                offset = (index + 1) * BLOCK_BYTES;
+                offset = entry.getSparse() ? nextData(source, offset) : offset;
+            }
+        }
+        closeFile();
+    }
+
+    /** Skips the holes that both files have. Seeking also waits for a write in progress, whose ctime is already set. */
+    private long nextData(OpenFile source, long offset) throws IOException {
+        long theirs = source.nextData(offset);
+        long ours = fileIsNew ? -1 : openFile().nextData(offset);
+        return Math.min(theirs < 0 ? Long.MAX_VALUE : theirs, ours < 0 ? Long.MAX_VALUE : ours);
+    }
+
+    private void copyBlock(OpenFile source, long index, SpaceGuard space) throws IOException {
+        TreeWalker.checkInterrupted();
+        MemorySegment block = readBlock(source, index, buffer);
+        if (fileIsNew || block.mismatch(readBlock(openFile(), index, present)) >= 0) {
+            space.beforeWrite(block.byteSize());
+            write(index, block);
+        }
+    }
+
+    /** Pads the block with zeros if the file has shrunk. */
+    private MemorySegment readBlock(OpenFile from, long index, MemorySegment into) throws IOException {
+        MemorySegment block = into.asSlice(0, blockLength(index));
+        block.asSlice(from.read(index * BLOCK_BYTES, block)).fill((byte) 0);
+        return block;
     }
 
     /** Makes a path the current one, and returns its directory. */
@@ -148,11 +195,11 @@ final class TreeWriter implements Closeable {
         int slash = existing.lastIndexOf('/');
         String existingName = existing.substring(slash + 1);
         try (OpenDirectory from = top.openDirectory(slash < 0 ? "." : existing.substring(0, slash))) {
-            FileStatus present = in.find(name);
+            FileStatus found = in.find(name);
             FileStatus wanted = from.find(existingName);
-            if (present != null && wanted != null && present.inode() == wanted.inode()) {
+            if (found != null && wanted != null && found.inode() == wanted.inode()) {
                 return;
-            } else if (present != null) {
+            } else if (found != null) {
                 in.delete(name);
             }
             in.createLink(name, from, existingName);
@@ -194,13 +241,18 @@ final class TreeWriter implements Closeable {
     }
 
     private void write(long index, ByteString data) throws IOException {
-        OpenFile into = openFile();
+        var _ = openFile();
         if (data.size() != blockLength(index)) {
             throw invalid("block " + index + " of " + TreePaths.quote(path) + " has the wrong length");
         }
-        long offset = index * BLOCK_BYTES;
         MemorySegment block = buffer.asSlice(0, data.size());
         data.copyTo(block.asByteBuffer());
+        write(index, block);
+    }
+
+    private void write(long index, MemorySegment block) throws IOException {
+        OpenFile into = openFile();
+        long offset = index * BLOCK_BYTES;
         if (fileEntry.getSparse()) {
             if (!fileIsNew) {
                 zero(index);
@@ -208,9 +260,9 @@ final class TreeWriter implements Closeable {
             writeNonZeroPages(into, offset, block);
         } else {
             into.write(offset, block);
-            writtenEnd = offset + data.size();
+            writtenEnd = offset + block.byteSize();
         }
-        writtenBytes += data.size();
+        writtenBytes += block.byteSize();
         if (writtenBytes % WRITE_BACK_BYTES == 0) {
             // Start writeback during the transfer, to shorten the final sync.
             into.writeBack(false);

@@ -71,9 +71,7 @@ public final class VolumeStaging {
 
     /** Returns the directory of an operation, in which it creates one directory for each of these volumes. */
     public Path open(String id, Set<String> names) throws IOException {
-        if (!ID.matcher(id).matches()) {
-            throw new IOException("invalid operation ID \"" + id + "\"");
-        }
+requireValidId(id);
         names.forEach(name -> LocalDriver.validate(name, Map.of()));
         return Files.createDirectories(scratch().resolve(id));
     }
@@ -128,13 +126,22 @@ public final class VolumeStaging {
 
     /** Returns an unused name for a volume that keeps replaced data. */
     public String keptName(String name) {
-        String first =
-                name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
+String first = withSuffix(name, SharedDataSwap.replacedSuffix());
         String unused = first;
         for (int count = 2; Files.exists(directory.resolveSibling(unused)); count++) {
             unused = first + "-" + count;
         }
         return unused;
+    }
+
+    static String withSuffix(String name, String suffix) {
+        return name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + suffix;
+    }
+
+    static void requireValidId(String id) throws IOException {
+        if (!ID.matcher(id).matches()) {
+            throw new IOException("invalid operation ID \"" + id + "\"");
+        }
     }
 
     /** Returns whether a directory has no entries. */

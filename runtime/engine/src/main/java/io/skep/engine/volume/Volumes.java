@@ -59,6 +59,7 @@ public final class Volumes {
     private final PluginDriver plugins;
     private final SharedDriver shared;
     private final VolumeStaging staging;
+private final VolumeCheckpoints checkpoints = new VolumeCheckpoints(this);
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
@@ -95,6 +96,10 @@ public final class Volumes {
     public VolumeStaging staging() {
         return staging;
     }
+
+public VolumeCheckpoints checkpoints() {
+return checkpoints;
+}
 
     private VolumeDriver driverOf(Volume volume) {
         return isOfPlugin(volume) ? plugins : isShared(volume) ? shared : local;

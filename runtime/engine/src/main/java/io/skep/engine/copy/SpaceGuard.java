@@ -1,0 +1,44 @@
+package io.skep.engine.copy;
+
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+/** Fails a copy before it fills its disk. */
+final class SpaceGuard {
+    static final int FILE_BYTES_MIN = 4096;
+
+    /** A copy leaves 5 % of the file system free, or this much if that is less. */
+    private static final long RESERVE_BYTES_MAX = 1L << 30;
+
+    private static final long CHECK_BYTES = 16 << 20;
+
+    private final FileStore disk;
+    private final String advice;
+    private long uncheckedBytes;
+
+    SpaceGuard(Path directory, String advice) throws IOException {
+        this.disk = Files.getFileStore(directory);
+        this.advice = advice;
+    }
+
+    /** Announces a write. The volume may grow during the copy, and so may everything else on this disk. */
+    void beforeWrite(long bytes) throws IOException {
+        uncheckedBytes += Math.max(FILE_BYTES_MIN, bytes);
+        if (uncheckedBytes >= CHECK_BYTES) {
+            require(uncheckedBytes);
+            uncheckedBytes = 0;
+        }
+    }
+
+    void require(long bytes) throws IOException {
+        long reserve = Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
+        long free = disk.getUsableSpace();
+        if (bytes > free - reserve) {
+            throw new IOException(String.format(Locale.ROOT,
+                    "not enough free space: %,d MiB are needed and %,d MiB must stay free, but %,d MiB are available; %s",
+                    Math.ceilDiv(bytes, 1 << 20), reserve >> 20, free >> 20, advice));
+        }
+    }
+}

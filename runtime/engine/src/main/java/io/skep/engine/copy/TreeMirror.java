@@ -1,0 +1,91 @@
+package io.skep.engine.copy;
+
+import io.skep.engine.record.TreeChange;
+import io.skep.engine.record.TreeEntry;
+import io.skep.linux.OpenDirectory;
+import io.skep.linux.OpenFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+/**
+ * Copies trees within one file system, in passes like a {@link TreeSender}. It hashes nothing, and uses reflinks where
+ * the file system has them. For use by one platform thread; interrupting that cancels the copy.
+ */
+public final class TreeMirror implements Closeable {
+    private final SortedMap<String, Path> roots;
+    private final Path directory;
+    private final LiveStability stability;
+    private final SpaceGuard space;
+    private final TreeWriter writer;
+    private TreeManifest copied;
+
+    /**
+     * Creates a mirror.
+     *
+     * @param roots the directories, by the names of their copies
+     * @param directory an empty directory for the copies; nothing else may write to it
+     * @param clock the host's clock, from which the kernel sets file times
+     */
+    public TreeMirror(SortedMap<String, Path> roots, Path directory, InstantSource clock) throws IOException {
+        this.roots = roots;
+        this.directory = directory;
+        this.stability = new LiveStability(roots.values(), clock);
+        this.space = new SpaceGuard(directory, "free up space on this node");
+        this.copied = new TreeManifest(directory);
+        var _ = copied.finish();
+        this.writer = new TreeWriter(directory, roots.keySet());
+    }
+
+    /** Measures the trees, and checks that their copies fit. */
+    public TreeSize begin() throws IOException {
+        TreeSize size = TreeSize.of(roots);
+        space.require(hasReflinks() ? Math.min(size.bytes(), size.files() * SpaceGuard.FILE_BYTES_MIN) : size.bytes());
+        return size;
+    }
+
+    private boolean hasReflinks() throws IOException {
+        try (OpenDirectory in = OpenDirectory.of(directory);
+                OpenFile original = in.createFile(".original");
+                OpenFile clone = in.createFile(".clone")) {
+            in.unlink(".original");
+            in.unlink(".clone");
+            return clone.cloneFrom(original);
+        }
+    }
+
+    /** Copies what has changed, and waits until it is on disk. The parameters are those of {@link TreeSender#pass}. */
+    public void pass(boolean last, Consumer<TreeSize> progress) throws IOException {
+        TreeManifest next = new TreeManifest(directory);
+        try (TreeManifest previous = copied) {
+            copied = next;
+            try (TreeScanner scanner = new TreeScanner(previous, next, directory, last ? (_, _) -> false : stability, new LocalChanges(), progress)) {
+                var _ = scanner.scan(roots, last);
+            }
+        }
+        writer.sync();
+    }
+
+    private final class LocalChanges implements TreeScanner.Changes {
+        @Override
+        public void accept(TreeChange change) throws IOException {
+            space.beforeWrite(0);
+            writer.apply(change);
+        }
+
+        @Override
+        public boolean copy(OpenFile file, TreeEntry entry, boolean exists) throws IOException {
+            writer.copy(file, entry, exists, space);
+            return true;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (writer) {
+            copied.close();
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.skep.task;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.copy.TreeSize;
+import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.CreateVolume;
+import io.skep.engine.record.MountPoint;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.Volumes;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeProgress;
+import io.skep.wire.VolumeReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+/** Reads the volumes of a move or a checkpoint: repeatedly while their tasks run, and once more after they have stopped. */
+final class VolumePasses {
+    /** Passes are repeated until one is this short or hardly shorter than the one before. */
+    private static final Duration PASS_SHORT = Duration.ofMillis(500);
+
+    private static final int LIVE_PASSES_MAX = 5;
+
+    /** Each report is a Raft entry. */
+    private static final Duration PROGRESS_PERIOD = Duration.ofSeconds(2);
+
+    private final VolumeOperation operation;
+    private final VolumeOperator.Context context;
+    private final Supplier<Volumes> volumes;
+    private final Supplier<VolumeUsers> users;
+    private final TaskVolumes claims;
+    private final CountDownLatch tasksStopped = new CountDownLatch(1);
+    private final VolumeProgress.Builder progress = VolumeProgress.newBuilder();
+    private long reportedNanos;
+
+    /** Copies what has changed since the pass before. */
+    interface Copier {
+        void pass(boolean last, Consumer<TreeSize> progress) throws IOException;
+    }
+
+    VolumePasses(VolumeOperation operation, VolumeOperator.Context context, Supplier<Volumes> volumes, Supplier<VolumeUsers> users, TaskVolumes claims) {
+        this.operation = operation;
+        this.context = context;
+        this.volumes = volumes;
+        this.users = users;
+        this.claims = claims;
+        update(operation);
+    }
+
+    /** See {@link VolumeWorker#update}. */
+    void update(VolumeOperation next) {
+        if (next.getSend().getLast() || next.getCheckpoint().getLast()) {
+            tasksStopped.countDown();
+        }
+    }
+
+    /** Returns the volumes, after checking that they can be copied. */
+    List<Volume> requireVolumes() throws TaskFailure, IOException {
+        List<Volume> found = new ArrayList<>();
+        for (VolumeClaim claim : operation.getVolumesList()) {
+            found.add(require(claim));
+        }
+        requireNoWriters(false);
+        return found;
+    }
+
+    static SortedMap<String, Path> roots(List<Volume> volumes) {
+        SortedMap<String, Path> roots = new TreeMap<>();
+        volumes.forEach(volume -> roots.put(volume.getName(), Path.of(volume.getMountpoint())));
+        return roots;
+    }
+
+    /** Runs all passes. Reports READY before the last one, and waits for the tasks to stop. */
+    void run(TreeSize size, Copier copier) throws IOException, InterruptedException {
+        progress.setTotalBytes(size.bytes()).setTotalFiles(size.files());
+        catchUp(copier);
+        report(VolumeReport.State.READY);
+        tasksStopped.await();
+        requireNoWriters(true);
+        pass(copier, true);
+    }
+
+    /** Returns the volume, after the checks that a task would make. One that no task has created yet is empty. */
+    private Volume require(VolumeClaim claim) throws TaskFailure, IOException {
+        claims.mark(claim);
+        Volume volume = volumes.get()
+                .create(CreateVolume.newBuilder()
+                        .setName(claim.getName())
+                        .setDriver(Volumes.LOCAL)
+                        .build());
+        if (!VolumeGeneration.appliesTo(volume)) {
+            throw new IOException(
+                    "volume " + volume.getName() + " has a driver or a device, so its data is not on this node");
+        }
+        // Again, in case it has just been created.
+        claims.mark(claim);
+        return volume;
+    }
+
+    /** The hold stops only tasks, and only those that the managers know to be running. */
+    void requireNoWriters(boolean includingTasks) throws IOException {
+        for (VolumeClaim claim : operation.getVolumesList()) {
+            for (ContainerRecord container : users.get().running(claim.getName(), MountPoint::getWritable)) {
+                if (includingTasks || !VolumeUsers.isTask(container)) {
+                    throw new IOException("container " + VolumeUsers.name(container) + " writes to volume "
+                            + claim.getName() + "; stop it, and start the " + (operation.hasSend() ? "move" : "update") + " again");
+                }
+            }
+        }
+    }
+
+    private void catchUp(Copier copier) throws IOException {
+        long previousNanos = Long.MAX_VALUE;
+        while (tasksStopped.getCount() > 0 && progress.getPass() < LIVE_PASSES_MAX) {
+            long start = System.nanoTime();
+            pass(copier, false);
+            long nanos = System.nanoTime() - start;
+            if (nanos < PASS_SHORT.toNanos() || nanos > previousNanos / 4 * 3) {
+                return;
+            }
+            previousNanos = nanos;
+        }
+    }
+
+    private void pass(Copier copier, boolean last) throws IOException {
+        progress.setPass(progress.getPass() + 1).clearBytes().clearFiles();
+        report(VolumeReport.State.RUNNING);
+        copier.pass(last, done -> {
+            progress.setBytes(done.bytes()).setFiles(done.files());
+            if (System.nanoTime() - reportedNanos > PROGRESS_PERIOD.toNanos()) {
+                report(VolumeReport.State.RUNNING);
+            }
+        });
+        progress.setTotalBytes(progress.getBytes()).setTotalFiles(progress.getFiles());
+    }
+
+    private void report(VolumeReport.State state) {
+        reportedNanos = System.nanoTime();
+        var _ = context.report(
+                VolumeReport.newBuilder().setState(state).setProgress(progress).build());
+    }
+
+}

@@ -3,6 +3,7 @@ package io.skep.linux;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+
 /**
  * Reads the inode number and the times of many directory entries. It reuses its memory, and so is several times as fast
  * as {@link OpenDirectory#find}. For use by one thread.
@@ -18,7 +19,14 @@ public final class StatusProbe implements AutoCloseable {
     public boolean read(OpenDirectory directory, byte[] name) {
         buffer.put(FileStatus.BYTES, name).put(FileStatus.BYTES + name.length, (byte) 0);
         long status = memory.address();
-        return call.call(FileStatus.STATX, directory.descriptor(), status + FileStatus.BYTES, FileStatus.AT_SYMLINK_NOFOLLOW, FileStatus.BASIC_STATS, status) == 0;
+        return call.call(
+                        FileStatus.STATX,
+                        directory.descriptor(),
+                        status + FileStatus.BYTES,
+                        FileStatus.AT_SYMLINK_NOFOLLOW,
+                        FileStatus.BASIC_STATS,
+                        status)
+                == 0;
     }
 
     public long inode() {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 /** Restores the checkpoints of volumes. It changes nothing unless all of them can be restored. */
 final class CheckpointRestorer implements VolumeWorker {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointRestorer.class);
@@ -46,11 +47,13 @@ final class CheckpointRestorer implements VolumeWorker {
         Volume volume = volumes.get().find(name);
         if (volume == null || !checkpoints.exists(volume, id)) {
             missing = true;
-            throw new IOException("the copy of volume " + name + " from before the update is missing; restore a backup with \"skep volume restore " + name + "\"");
+            throw new IOException("the copy of volume " + name
+                    + " from before the update is missing; restore a backup with \"skep volume restore " + name + "\"");
         }
         List<ContainerRecord> running = users.get().running(name, _ -> true);
         if (!running.isEmpty() && checkpoints.isRestorable(volume, id)) {
-            throw new IOException("container " + VolumeUsers.name(running.getFirst()) + " uses volume " + name + "; stop it");
+            throw new IOException(
+                    "container " + VolumeUsers.name(running.getFirst()) + " uses volume " + name + "; stop it");
         }
         return volume;
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+
 /** Copies volumes to a staging directory, and makes the copies their {@linkplain VolumeCheckpoints checkpoints}. */
 final class CheckpointTaker implements VolumeWorker {
     private final VolumeOperation operation;
@@ -44,7 +45,9 @@ final class CheckpointTaker implements VolumeWorker {
         VolumeCheckpoints checkpoints = volumes.get().checkpoints();
         List<Volume> missing = new ArrayList<>();
         for (Volume volume : passes.requireVolumes()) {
-            checkpoints.discard(volume, id -> !id.equals(wanted.getId()) && !wanted.getKeepIdsList().contains(id));
+            checkpoints.discard(
+                    volume,
+                    id -> !id.equals(wanted.getId()) && !wanted.getKeepIdsList().contains(id));
             if (checkpoints.exists(volume, wanted.getId())) {
                 // The daemon may have been killed before its sync.
                 DiskSync.fileSystem(Path.of(volume.getMountpoint()));
@@ -66,7 +69,9 @@ final class CheckpointTaker implements VolumeWorker {
             passes.run(mirror.begin(), mirror::pass);
             passes.requireNoWriters(true);
             for (Volume volume : missing) {
-                volumes.get().checkpoints().add(volume, operation.getCheckpoint().getId(), directory.resolve(volume.getName()));
+                volumes.get()
+                        .checkpoints()
+                        .add(volume, operation.getCheckpoint().getId(), directory.resolve(volume.getName()));
             }
         } catch (IOException e) {
             if (!Thread.currentThread().isInterrupted()) {

@@ -158,8 +158,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.volumes = new TaskVolumes(volumes, this::containers);
         this.trees = trees;
         this.sharedVolumes = new SharedVolumeAccess(fences);
-        this.volumeOperator =
-                new EngineVolumeOperator(containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot);
+        this.volumeOperator = new EngineVolumeOperator(
+                containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;

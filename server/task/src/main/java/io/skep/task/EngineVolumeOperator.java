@@ -1,6 +1,5 @@
 package io.skep.task;
 
-import java.util.stream.Stream;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
@@ -24,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +39,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
     private final EngineVolumeJobs jobs;
-private final TaskImages images;
+    private final TaskImages images;
     private final Path volumesDirectory;
     private final Path execRoot;
 
@@ -50,13 +50,14 @@ private final TaskImages images;
             Supplier<Containers> containers,
             Supplier<Volumes> volumes,
             TaskVolumes claims,
-            EngineVolumeJobs jobs, TaskImages images,
+            EngineVolumeJobs jobs,
+            TaskImages images,
             Path volumesDirectory,
             Path execRoot) {
         this.volumesDirectory = volumesDirectory;
         this.execRoot = execRoot;
         this.jobs = jobs;
-this.images = images;
+        this.images = images;
         this.claims = claims;
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
@@ -72,10 +73,10 @@ this.images = images;
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
             case JOB -> jobs.worker(operation, context, claims);
             case PULL -> () -> pull(operation.getPull());
-case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context));
-case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
-case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
-case KIND_NOT_SET ->
+            case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context));
+            case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
+            case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
+            case KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
                 };
@@ -164,7 +165,9 @@ case KIND_NOT_SET ->
             LOG.warn(
                     "volume: operation failed: operation.id={} volume.name={}: {}",
                     operation.getId(),
-                    operation.getVolumesCount() == 0 ? "" : operation.getVolumes(0).getName(),
+                    operation.getVolumesCount() == 0
+                            ? ""
+                            : operation.getVolumes(0).getName(),
                     DumpFailure.withoutOutput(String.valueOf(e.getMessage())),
                     expected ? null : e);
             return VolumeReport.newBuilder()
@@ -194,12 +197,12 @@ case KIND_NOT_SET ->
     @Override
     public void retain(List<VolumeOperation> operations) {
         Set<String> staged = operations.stream()
-.flatMap(operation -> switch (operation.getKindCase()) {
-case RECEIVE -> Stream.of(operation.getReceive().getMoveId());
-case JOB -> Stream.of(operation.getId());
-case CHECKPOINT -> Stream.of(CheckpointTaker.stagingId(operation));
-default -> Stream.<String>empty();
-})
+                .flatMap(operation -> switch (operation.getKindCase()) {
+                    case RECEIVE -> Stream.of(operation.getReceive().getMoveId());
+                    case JOB -> Stream.of(operation.getId());
+                    case CHECKPOINT -> Stream.of(CheckpointTaker.stagingId(operation));
+                    default -> Stream.<String>empty();
+                })
                 .collect(Collectors.toSet());
         settled = settled.thenRunAsync(
                 () -> clean(staging -> {

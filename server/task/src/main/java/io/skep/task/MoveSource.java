@@ -2,28 +2,15 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
-import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.TreeSender;
-import io.skep.engine.copy.TreeSize;
-import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
-import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
-import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
-import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
-import io.skep.wire.VolumeProgress;
-import io.skep.wire.VolumeReport;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,15 +19,16 @@ final class MoveSource implements VolumeWorker {
     private final VolumeOperation operation;
     private final VolumeOperator.Context context;
     private final Supplier<Volumes> volumes;
-private final VolumePasses passes;
-private final Path execRoot;
+    private final VolumePasses passes;
+    private final Path execRoot;
     private @Nullable RelayConnection connection;
 
     MoveSource(
             VolumeOperation operation,
             VolumeOperator.Context context,
             Supplier<Volumes> volumes,
-VolumePasses passes,            Path execRoot) {
+            VolumePasses passes,
+            Path execRoot) {
         this.execRoot = execRoot;
         this.passes = passes;
         this.operation = operation;
@@ -50,12 +38,12 @@ VolumePasses passes,            Path execRoot) {
 
     @Override
     public void update(VolumeOperation next) {
-passes.update(next);
-}
+        passes.update(next);
+    }
 
     @Override
     public void run() throws IOException, TaskFailure, InterruptedException {
-List<Volume> sent = passes.requireVolumes();
+        List<Volume> sent = passes.requireVolumes();
         RelayConnection relay =
                 RelayConnection.open(context, operation.getSend().getRelayId(), operation);
         connection = relay;
@@ -66,11 +54,11 @@ List<Volume> sent = passes.requireVolumes();
                     .writeDelimitedTo(relay.output());
         }
         Path scratch = volumes.get().staging().scratch(execRoot);
-        try (TreeSender sender =
-                new TreeSender(VolumePasses.roots(sent), scratch, InstantSource.system(), relay.input(), relay.output())) {
-passes.run(sender.begin(), sender::pass);
-}
-}
+        try (TreeSender sender = new TreeSender(
+                VolumePasses.roots(sent), scratch, InstantSource.system(), relay.input(), relay.output())) {
+            passes.run(sender.begin(), sender::pass);
+        }
+    }
 
     @Override
     public void close() {

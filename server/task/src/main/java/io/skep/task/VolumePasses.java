@@ -24,7 +24,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-/** Reads the volumes of a move or a checkpoint: repeatedly while their tasks run, and once more after they have stopped. */
+
+/**
+ * Reads the volumes of a move or a checkpoint: repeatedly while their tasks run, and once more after they have stopped.
+ */
 final class VolumePasses {
     /** Passes are repeated until one is this short or hardly shorter than the one before. */
     private static final Duration PASS_SHORT = Duration.ofMillis(500);
@@ -48,7 +51,12 @@ final class VolumePasses {
         void pass(boolean last, Consumer<TreeSize> progress) throws IOException;
     }
 
-    VolumePasses(VolumeOperation operation, VolumeOperator.Context context, Supplier<Volumes> volumes, Supplier<VolumeUsers> users, TaskVolumes claims) {
+    VolumePasses(
+            VolumeOperation operation,
+            VolumeOperator.Context context,
+            Supplier<Volumes> volumes,
+            Supplier<VolumeUsers> users,
+            TaskVolumes claims) {
         this.operation = operation;
         this.context = context;
         this.volumes = volumes;
@@ -113,7 +121,8 @@ final class VolumePasses {
             for (ContainerRecord container : users.get().running(claim.getName(), MountPoint::getWritable)) {
                 if (includingTasks || !VolumeUsers.isTask(container)) {
                     throw new IOException("container " + VolumeUsers.name(container) + " writes to volume "
-                            + claim.getName() + "; stop it, and start the " + (operation.hasSend() ? "move" : "update") + " again");
+                            + claim.getName() + "; stop it, and start the " + (operation.hasSend() ? "move" : "update")
+                            + " again");
                 }
             }
         }
@@ -149,5 +158,4 @@ final class VolumePasses {
         var _ = context.report(
                 VolumeReport.newBuilder().setState(state).setProgress(progress).build());
     }
-
 }

@@ -1,16 +1,14 @@
 package io.skep.task;
 
-import io.skep.agent.exec.VolumeOperator;
-import io.skep.agent.transport.ManagerTransport;
-import io.skep.wire.VolumeOperation;
-import io.skep.wire.VolumeReport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import io.skep.agent.exec.TaskLogSink;
+import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.task.FileTaskStore;
 import io.skep.agent.task.TaskManager;
+import io.skep.agent.transport.ManagerTransport;
 import io.skep.common.EngineException;
 import io.skep.common.network.NetworkSettings;
 import io.skep.engine.container.Container;
@@ -39,6 +37,8 @@ import io.skep.wire.SecretSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,13 +114,13 @@ final class EngineExecutorTest {
             serially(() -> manager.start(serial));
         }
 
-@Override
-public boolean has(String image) {
-return image.equals("present");
-}
+        @Override
+        public boolean has(String image) {
+            return image.equals("present");
+        }
 
-@Override
-public void pull(String image, String auth) {
+        @Override
+        public void pull(String image, String auth) {
             EngineException failure = pullFailure;
             if (failure != null) {
                 throw failure;
@@ -276,7 +276,8 @@ public void pull(String image, String auth) {
         until(TaskState.SHUTDOWN);
         assertThat(new Operation(restore).next()).isEqualTo("SUCCEEDED");
         assertThat(file).hasContent("last");
-        assertThat(Path.of(engine.volumes().require("db.failed").getMountpoint(), "file")).hasContent("migrated");
+        assertThat(Path.of(engine.volumes().require("db.failed").getMountpoint(), "file"))
+                .hasContent("migrated");
 
         assertThat(new Operation(copy.setDiscardCheckpoint("update")).next()).isEqualTo("SUCCEEDED");
         assertThat(file.resolveSibling("../checkpoints")).isEmptyDirectory();

@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+
 /**
  * Finds the entries that have changed since their {@link TreeStamps} were taken, with one system call for each, on
  * several threads. It lists no directory, because adding or removing a name changes the directory's ctime.
@@ -63,7 +64,8 @@ final class ChangeFinder {
 
     static boolean supports(Collection<Path> roots) throws IOException {
         for (Path root : roots) {
-            if (!Files.isDirectory(root) || !FILE_SYSTEMS.contains(Files.getFileStore(root).type())) {
+            if (!Files.isDirectory(root)
+                    || !FILE_SYSTEMS.contains(Files.getFileStore(root).type())) {
                 return false;
             }
         }
@@ -90,10 +92,15 @@ final class ChangeFinder {
     }
 
     private List<Search> search() throws IOException {
-        int threads = Math.clamp(stamps.count() / BATCH_ENTRIES, 1, Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()));
-        try (ExecutorService executor = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().name("change-finder").factory())) {
+        int threads = Math.clamp(
+                stamps.count() / BATCH_ENTRIES,
+                1,
+                Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()));
+        try (ExecutorService executor = Executors.newThreadPerTaskExecutor(
+                Thread.ofPlatform().daemon().name("change-finder").factory())) {
             List<Search> searches = new ArrayList<>();
-            for (Future<Search> search : executor.invokeAll(Stream.generate(Search::new).limit(threads).toList())) {
+            for (Future<Search> search : executor.invokeAll(
+                    Stream.generate(Search::new).limit(threads).toList())) {
                 searches.add(search.get());
             }
             return searches;
@@ -109,7 +116,9 @@ final class ChangeFinder {
     private static final class Level {
         final int index;
         final ByteString name;
-        @Nullable OpenDirectory opened;
+
+        @Nullable
+        OpenDirectory opened;
 
         Level(int index, ByteString name) {
             this.index = index;
@@ -157,10 +166,15 @@ final class ChangeFinder {
         private boolean isUnchanged(Stamp stamp, StatusProbe probe) {
             try {
                 return stamp.changedNanos() != 0
-                        && (stamp.depth() == 0 ? probe.read(open(0), new byte[] {'.'}) : probe.read(open(stamp.depth() - 1), stamp.name().toByteArray()))
+                        && (stamp.depth() == 0
+                                ? probe.read(open(0), new byte[] {'.'})
+                                : probe.read(
+                                        open(stamp.depth() - 1), stamp.name().toByteArray()))
                         && probe.inode() == stamp.inode()
                         && probe.changedNanos() == stamp.changedNanos()
-                        && (purpose == Purpose.WRITES || (probe.accessedSeconds() == stamp.accessedSeconds() && probe.accessedNanos() == stamp.accessedNanos()));
+                        && (purpose == Purpose.WRITES
+                                || (probe.accessedSeconds() == stamp.accessedSeconds()
+                                        && probe.accessedNanos() == stamp.accessedNanos()));
             } catch (LinuxException e) {
                 // Its directory is gone, or the pass will report the error.
                 return false;
@@ -171,7 +185,9 @@ final class ChangeFinder {
             Level level = path.get(depth);
             if (level.opened == null) {
                 String name = TreePaths.decode(level.name);
-                level.opened = depth == 0 ? OpenDirectory.of(Objects.requireNonNull(roots.get(name))) : open(depth - 1).openDirectory(name);
+                level.opened = depth == 0
+                        ? OpenDirectory.of(Objects.requireNonNull(roots.get(name)))
+                        : open(depth - 1).openDirectory(name);
             }
             return level.opened;
         }

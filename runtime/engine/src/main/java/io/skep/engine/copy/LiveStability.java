@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
+
 /** Decides whether the ctime of a file that may be in use will reveal every later change. */
 final class LiveStability implements TreeScanner.Stability {
     /** A ctime this recent may not change at the next write, because file systems round it to as much as a second. */
@@ -38,7 +39,7 @@ final class LiveStability implements TreeScanner.Stability {
      * it is read. That does nothing on tmpfs.
      */
     @Override
-public boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOException {
+    public boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOException {
         Instant changed = Instant.ofEpochSecond(0, status.changedNanos());
         if (!tracksMappedWrites || changed.isAfter(clock.instant().minus(RECENT))) {
             return false;
@@ -48,5 +49,4 @@ public boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOExc
         }
         return true;
     }
-
 }

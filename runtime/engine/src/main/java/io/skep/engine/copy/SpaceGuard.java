@@ -5,6 +5,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+
 /** Fails a copy before it fills its disk. */
 final class SpaceGuard {
     static final int FILE_BYTES_MIN = 4096;
@@ -36,9 +37,13 @@ final class SpaceGuard {
         long reserve = Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
         long free = disk.getUsableSpace();
         if (bytes > free - reserve) {
-            throw new IOException(String.format(Locale.ROOT,
+            throw new IOException(String.format(
+                    Locale.ROOT,
                     "not enough free space: %,d MiB are needed and %,d MiB must stay free, but %,d MiB are available; %s",
-                    Math.ceilDiv(bytes, 1 << 20), reserve >> 20, free >> 20, advice));
+                    Math.ceilDiv(bytes, 1 << 20),
+                    reserve >> 20,
+                    free >> 20,
+                    advice));
         }
     }
 }

@@ -1,17 +1,16 @@
 package io.skep.engine.copy;
 
-import com.google.protobuf.CodedOutputStream;
-import io.skep.engine.copy.TreeStamps.Stamp;
-import io.skep.linux.FileStatus;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.skep.common.Digests;
+import io.skep.engine.copy.TreeStamps.Stamp;
 import io.skep.engine.record.TreeBlock;
 import io.skep.engine.record.TreeEntry;
 import io.skep.engine.record.TreeRecord;
+import io.skep.linux.FileStatus;
 import io.skep.linux.NativeSha256;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.nio.channels.Channels;
 import java.nio.file.Path;
@@ -54,7 +53,7 @@ final class TreeManifest implements Closeable {
         while (true) {
             TreeRecord record = in.read(TreeRecord.parser());
             switch (record.getKindCase()) {
-case ENTRY -> add(record.getEntry(), null);
+                case ENTRY -> add(record.getEntry(), null);
                 case BLOCK -> add(record.getBlock());
                 case KIND_NOT_SET -> {
                     var _ = finish();
@@ -110,8 +109,8 @@ case ENTRY -> add(record.getEntry(), null);
 
     /** Starts reading from the beginning. Earlier cursors become invalid. */
     Cursor read() throws IOException {
-file.seek(0);
-return new Cursor(new RecordInput(Channels.newInputStream(file.getChannel())));
+        file.seek(0);
+        return new Cursor(new RecordInput(Channels.newInputStream(file.getChannel())));
     }
 
     /** Describes the first difference between the manifests of a tree and its copy. */
@@ -144,16 +143,18 @@ return new Cursor(new RecordInput(Channels.newInputStream(file.getChannel())));
 
     @Override
     public void close() throws IOException {
-try (stamps) { file.close(); }
+        try (stamps) {
+            file.close();
+        }
     }
 
     /** A position in a manifest: at an entry, at a block of the last entry, or at the end. */
     final class Cursor {
-private final TreeStamps.StampReader reader = stamps.read();
+        private final TreeStamps.StampReader reader = stamps.read();
         private final RecordInput in;
         private TreeRecord record = TreeRecord.getDefaultInstance();
         private @Nullable String path;
-private @Nullable Stamp stamp;
+        private @Nullable Stamp stamp;
 
         private Cursor(RecordInput in) throws IOException {
             this.in = in;
@@ -184,8 +185,13 @@ private @Nullable Stamp stamp;
         /** Returns the entry of {@link #path}, and moves to its first block. */
         TreeEntry takeEntry() throws IOException {
             Stamp local = Objects.requireNonNull(stamp);
-            TreeEntry entry = record.getEntry().toBuilder().setInode(local.inode()).setChangedNanos(local.changedNanos())
-                .setAccessedSeconds(local.accessedSeconds()).setAccessedNanos(local.accessedNanos()).setSparse(local.sparse()).build();
+            TreeEntry entry = record.getEntry().toBuilder()
+                    .setInode(local.inode())
+                    .setChangedNanos(local.changedNanos())
+                    .setAccessedSeconds(local.accessedSeconds())
+                    .setAccessedNanos(local.accessedNanos())
+                    .setSparse(local.sparse())
+                    .build();
             advance();
             return entry;
         }

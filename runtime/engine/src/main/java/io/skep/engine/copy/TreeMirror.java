@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+
 /**
  * Copies trees within one file system, in passes like a {@link TreeSender}. It hashes nothing, and uses reflinks where
  * the file system has them. For use by one platform thread; interrupting that cancels the copy.
@@ -61,7 +62,8 @@ public final class TreeMirror implements Closeable {
         TreeManifest next = new TreeManifest(directory);
         try (TreeManifest previous = copied) {
             copied = next;
-            try (TreeScanner scanner = new TreeScanner(previous, next, directory, last ? (_, _) -> false : stability, new LocalChanges(), progress)) {
+            try (TreeScanner scanner = new TreeScanner(
+                    previous, next, directory, last ? (_, _) -> false : stability, new LocalChanges(), progress)) {
                 var _ = scanner.scan(roots, last);
             }
         }

@@ -7,10 +7,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -69,7 +66,7 @@ public final class TreeReceiver implements Closeable {
             if (change.hasPassEnd()) {
                 return change.getPassEnd();
             }
-space.beforeWrite(change.getWrite().getContent().size());
+            space.beforeWrite(change.getWrite().getContent().size());
             writer.apply(change);
         }
     }

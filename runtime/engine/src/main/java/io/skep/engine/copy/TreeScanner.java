@@ -1,10 +1,9 @@
 package io.skep.engine.copy;
 
-import io.skep.engine.copy.ChangeFinder.Purpose;
-import java.util.BitSet;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.skep.common.Digests;
+import io.skep.engine.copy.ChangeFinder.Purpose;
 import io.skep.engine.copy.TreeWalker.Location;
 import io.skep.engine.record.TreeBlock;
 import io.skep.engine.record.TreeChange;
@@ -23,6 +22,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -34,13 +34,15 @@ import org.jspecify.annotations.Nullable;
  * manifest into it. The source sends these changes; the target scans its copy to verify it.
  *
  * <p>A file is not read again while its inode and ctime equal those in the previous manifest. Unlike the mtime, the
- * ctime cannot be set. {@link Stability} decides when that is safe. A {@link ChangeFinder} compares them first, so that the pass visits only the changed entries and the directories above them.
+ * ctime cannot be set. {@link Stability} decides when that is safe. A {@link ChangeFinder} compares them first, so that
+ * the pass visits only the changed entries and the directories above them.
  */
 final class TreeScanner implements Closeable {
     static final int BLOCK_BYTES = 128 << 10;
 
     /** Extended attributes that each host assigns itself. XFS lists each ACL a second time, in its own format. */
-    static final Set<String> HOST_ATTRIBUTES = Set.of("security.selinux", "security.ima", "security.evm", "trusted.SGI_ACL_FILE", "trusted.SGI_ACL_DEFAULT");
+    static final Set<String> HOST_ATTRIBUTES = Set.of(
+            "security.selinux", "security.ima", "security.evm", "trusted.SGI_ACL_FILE", "trusted.SGI_ACL_DEFAULT");
 
     private static final byte[] ZEROS = new byte[BLOCK_BYTES];
 
@@ -87,7 +89,7 @@ final class TreeScanner implements Closeable {
             Consumer<TreeSize> progress)
             throws IOException {
         this.previous = previous.read();
-this.previousStamps = previous.stamps();
+        this.previousStamps = previous.stamps();
         this.manifest = manifest;
         this.links = new HardLinks(scratch);
         this.stability = stability;
@@ -102,7 +104,7 @@ this.previousStamps = previous.stamps();
      */
     ByteString scan(SortedMap<String, Path> roots, boolean quiet) throws IOException {
         changed = new ChangeFinder(previousStamps, roots, quiet ? Purpose.QUIET_PASS : Purpose.LIVE_PASS).find();
-trustsDirectories = ChangeFinder.supports(roots.values());
+        trustsDirectories = ChangeFinder.supports(roots.values());
         TreeWalker.visitRoots(roots, this::visit);
         while (previous.path() != null) {
             deletePrevious();
@@ -148,7 +150,12 @@ trustsDirectories = ChangeFinder.supports(roots.values());
         if (old == null || type(old) != FileStatus.TYPE_DIRECTORY) {
             emit(TreeChange.newBuilder().setCreate(entry));
         }
-        TreeWalker.visitChildren(location, trustsDirectories && isUnchanged(old, status) ? new KnownNames(location.path()) : listing -> nextListed(location.path(), listing), this::visit);
+        TreeWalker.visitChildren(
+                location,
+                trustsDirectories && isUnchanged(old, status)
+                        ? new KnownNames(location.path())
+                        : listing -> nextListed(location.path(), listing),
+                this::visit);
         for (String path = previous.path();
                 path != null && TreePaths.isBelow(path, location.path());
                 path = previous.path()) {
@@ -182,7 +189,9 @@ trustsDirectories = ChangeFinder.supports(roots.values());
 
         @Override
         public @Nullable String next(SortedNames listing) throws IOException {
-            for (String path = previous.path(); path != null && TreePaths.isBelow(path, directory); path = previous.path()) {
+            for (String path = previous.path();
+                    path != null && TreePaths.isBelow(path, directory);
+                    path = previous.path()) {
                 if (path.equals(selected)) {
                     // It disappeared before its visit.
                     deletePrevious();
@@ -431,10 +440,10 @@ trustsDirectories = ChangeFinder.supports(roots.values());
             int order = TreePaths.compare(next, path);
             if (order >= 0) {
                 return order == 0;
-}
-deletePrevious();
-}
-return false;
+            }
+            deletePrevious();
+        }
+        return false;
     }
 
     private void deletePrevious() throws IOException {

@@ -3,21 +3,14 @@ package io.skep.engine.copy;
 import com.google.protobuf.ByteString;
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeVerdict;
-import io.skep.linux.FileStatus;
-import io.skep.linux.OpenFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.SortedMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The source of a copy, whose target is a {@link TreeReceiver}. It sends the trees in passes, each with only the blocks

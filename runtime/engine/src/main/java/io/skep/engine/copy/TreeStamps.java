@@ -10,6 +10,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The part of a {@link TreeManifest} that is valid only on this host: one {@link Stamp} for each entry, in a temporary
  * file. It is written once, and can then be read by several threads.
@@ -26,7 +27,16 @@ final class TreeStamps implements Closeable {
      * @param linked whether it is one of several names of a file
      * @param diskBytes see {@link TreeSize#share}
      */
-    record Stamp(int depth, ByteString name, long inode, long changedNanos, long accessedSeconds, int accessedNanos, boolean sparse, boolean linked, long diskBytes) {
+    record Stamp(
+            int depth,
+            ByteString name,
+            long inode,
+            long changedNanos,
+            long accessedSeconds,
+            int accessedNanos,
+            boolean sparse,
+            boolean linked,
+            long diskBytes) {
         /** @param status null for the entry of another host */
         static Stamp of(TreeEntry entry, @Nullable FileStatus status) {
             ByteString path = status == null ? ByteString.EMPTY : entry.getPath();
@@ -39,9 +49,16 @@ final class TreeStamps implements Closeable {
                 }
             }
             // NTFS and exFAT allow longer names.
-            ByteString name = path.size() - nameStart > StatusProbe.NAME_BYTES_MAX ? ByteString.EMPTY : path.substring(nameStart);
-            return new Stamp(depth, name, entry.getInode(), status == null ? 0 : entry.getChangedNanos(),
-                    entry.getAccessedSeconds(), entry.getAccessedNanos(), entry.getSparse(),
+            ByteString name =
+                    path.size() - nameStart > StatusProbe.NAME_BYTES_MAX ? ByteString.EMPTY : path.substring(nameStart);
+            return new Stamp(
+                    depth,
+                    name,
+                    entry.getInode(),
+                    status == null ? 0 : entry.getChangedNanos(),
+                    entry.getAccessedSeconds(),
+                    entry.getAccessedNanos(),
+                    entry.getSparse(),
                     status != null && !status.isDirectory() && status.links() > 1,
                     status == null ? 0 : TreeSize.share(status));
         }
@@ -63,8 +80,14 @@ final class TreeStamps implements Closeable {
         }
         unwritten.putLong(offset).putInt(stamp.depth()).put((byte) stamp.name().size());
         stamp.name().copyTo(unwritten);
-        unwritten.putLong(stamp.inode()).putLong(stamp.changedNanos()).putLong(stamp.accessedSeconds()).putInt(stamp.accessedNanos())
-                .put((byte) (stamp.sparse() ? 1 : 0)).put((byte) (stamp.linked() ? 1 : 0)).putLong(stamp.diskBytes());
+        unwritten
+                .putLong(stamp.inode())
+                .putLong(stamp.changedNanos())
+                .putLong(stamp.accessedSeconds())
+                .putInt(stamp.accessedNanos())
+                .put((byte) (stamp.sparse() ? 1 : 0))
+                .put((byte) (stamp.linked() ? 1 : 0))
+                .putLong(stamp.diskBytes());
         count = Math.incrementExact(count);
         anyStable |= stamp.changedNanos() != 0;
     }
@@ -100,7 +123,8 @@ final class TreeStamps implements Closeable {
         private long offset;
 
         /** Returns the next stamp, or null after the last. */
-        @Nullable Stamp next() throws IOException {
+        @Nullable
+        Stamp next() throws IOException {
             if (++index >= count) {
                 return null;
             }
@@ -109,7 +133,16 @@ final class TreeStamps implements Closeable {
                 buffer.flip();
             }
             offset = buffer.getLong();
-            return new Stamp(buffer.getInt(), ByteString.copyFrom(buffer, Byte.toUnsignedInt(buffer.get())), buffer.getLong(), buffer.getLong(), buffer.getLong(), buffer.getInt(), buffer.get() != 0, buffer.get() != 0, buffer.getLong());
+            return new Stamp(
+                    buffer.getInt(),
+                    ByteString.copyFrom(buffer, Byte.toUnsignedInt(buffer.get())),
+                    buffer.getLong(),
+                    buffer.getLong(),
+                    buffer.getLong(),
+                    buffer.getInt(),
+                    buffer.get() != 0,
+                    buffer.get() != 0,
+                    buffer.getLong());
         }
 
         /** Returns the number of the last stamp read, from 0. */

@@ -1,6 +1,5 @@
 package io.skep.engine.copy;
 
-import org.jspecify.annotations.Nullable;
 import io.skep.linux.FileStatus;
 import io.skep.linux.LinuxException;
 import io.skep.linux.OpenDirectory;
@@ -9,6 +8,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Walks trees depth first in the order of {@link TreePaths#compare}. Each directory is opened relative to its open
@@ -34,7 +34,8 @@ final class TreeWalker {
     @FunctionalInterface
     interface Selection {
         /** Returns the next name, or null after the last. The directory is listed only if the listing is read. */
-        @Nullable String next(SortedNames listing) throws IOException;
+        @Nullable
+        String next(SortedNames listing) throws IOException;
     }
 
     private TreeWalker() {}

@@ -13,12 +13,13 @@ import java.nio.file.StandardCopyOption;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+
 /**
  * The checkpoints of local volumes: copies of their data from before a safe update. Each is a directory
  * {@code checkpoints/ID} beside the data, so it is deleted with its volume.
  *
- * <p>Every step is a durable rename, and can be repeated after a crash. A checkpoint appears only when it is complete. A
- * restore takes its data and leaves its directory, so it cannot happen twice. Thread-safe.
+ * <p>Every step is a durable rename, and can be repeated after a crash. A checkpoint appears only when it is complete.
+ * A restore takes its data and leaves its directory, so it cannot happen twice. Thread-safe.
  */
 public final class VolumeCheckpoints {
     private static final String DELETED = ".deleted-";
@@ -87,20 +88,29 @@ public final class VolumeCheckpoints {
         for (int count = 2; !isVacant(name); count++) {
             name = first + "-" + count;
         }
-        Path data = Path.of(volumes.create(CreateVolume.newBuilder().setName(name).setDriver(Volumes.LOCAL).build()).getMountpoint());
+        Path data = Path.of(volumes.create(CreateVolume.newBuilder()
+                        .setName(name)
+                        .setDriver(Volumes.LOCAL)
+                        .build())
+                .getMountpoint());
         DiskSync.directory(data.resolveSibling(".."));
         return data;
     }
 
     private boolean isVacant(String name) throws IOException {
         Volume volume = volumes.find(name);
-        return volume == null || (VolumeGeneration.appliesTo(volume) && !volumes.isUsed(name) && VolumeStaging.isEmpty(Path.of(volume.getMountpoint())));
+        return volume == null
+                || (VolumeGeneration.appliesTo(volume)
+                        && !volumes.isUsed(name)
+                        && VolumeStaging.isEmpty(Path.of(volume.getMountpoint())));
     }
 
     /** Deletes the checkpoints with matching IDs, unless the volume has no other data. */
     public void discard(Volume volume, Predicate<String> ids) throws IOException {
         try (var _ = locks.lock(volume.getName())) {
-            if (!VolumeGeneration.appliesTo(volume) || VolumeGeneration.hasLostData(volume) || !Files.isDirectory(directory(volume))) {
+            if (!VolumeGeneration.appliesTo(volume)
+                    || VolumeGeneration.hasLostData(volume)
+                    || !Files.isDirectory(directory(volume))) {
                 return;
             }
             try (Stream<Path> checkpoints = Files.list(directory(volume))) {

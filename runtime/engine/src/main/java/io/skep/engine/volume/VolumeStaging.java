@@ -71,7 +71,7 @@ public final class VolumeStaging {
 
     /** Returns the directory of an operation, in which it creates one directory for each of these volumes. */
     public Path open(String id, Set<String> names) throws IOException {
-requireValidId(id);
+        requireValidId(id);
         names.forEach(name -> LocalDriver.validate(name, Map.of()));
         return Files.createDirectories(scratch().resolve(id));
     }
@@ -126,7 +126,7 @@ requireValidId(id);
 
     /** Returns an unused name for a volume that keeps replaced data. */
     public String keptName(String name) {
-String first = withSuffix(name, SharedDataSwap.replacedSuffix());
+        String first = withSuffix(name, SharedDataSwap.replacedSuffix());
         String unused = first;
         for (int count = 2; Files.exists(directory.resolveSibling(unused)); count++) {
             unused = first + "-" + count;

@@ -59,7 +59,7 @@ public final class Volumes {
     private final PluginDriver plugins;
     private final SharedDriver shared;
     private final VolumeStaging staging;
-private final VolumeCheckpoints checkpoints = new VolumeCheckpoints(this);
+    private final VolumeCheckpoints checkpoints = new VolumeCheckpoints(this);
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
@@ -97,9 +97,9 @@ private final VolumeCheckpoints checkpoints = new VolumeCheckpoints(this);
         return staging;
     }
 
-public VolumeCheckpoints checkpoints() {
-return checkpoints;
-}
+    public VolumeCheckpoints checkpoints() {
+        return checkpoints;
+    }
 
     private VolumeDriver driverOf(Volume volume) {
         return isOfPlugin(volume) ? plugins : isShared(volume) ? shared : local;

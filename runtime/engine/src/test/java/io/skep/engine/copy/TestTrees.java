@@ -3,12 +3,13 @@ package io.skep.engine.copy;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+
 /** Creates, changes and lists trees with programs that share no code with the copies. */
 public final class TestTrees {
     static final String LISTING = """
@@ -19,7 +20,7 @@ public final class TestTrees {
             find . ! -type d -links +1 -printf '%p %i\\n' | sort | awk '!($NF in n) { n[$NF] = NR } { $NF = n[$NF]; print }'
             """;
 
-static final String ALL_METADATA = """
+    static final String ALL_METADATA = """
             mkdir -p a/b empty 'a b' a.x; echo text > a/file; : > a/empty
             chown 70:4000000000 a/file; chmod 6755 a/file; chown 999:999 .; chmod 1750 .
             setfattr -n security.capability -v 0x0100000200040000000000000000000000000000 a/file
@@ -35,16 +36,24 @@ static final String ALL_METADATA = """
             touch -a -d '2001-02-03 04:05:06.5' random a
             """;
 
-private TestTrees() {}
+    private TestTrees() {}
 
-/** Mounts a new, small ext4 or XFS file system. XFS has reflinks. Reading a file there does not make it look changed. */
-public static AutoCloseable mount(String type, Path directory) throws IOException, InterruptedException {
-assumeTrue(shell(directory, "modprobe -q " + type + " || true; cat /proc/filesystems").contains("\t" + type + "\n"), "the kernel lacks " + type);
-shell(directory, "truncate -s 300M image; /sbin/mkfs." + type + " -q image; mount -o loop,noatime image \"$PWD\"");
-return () -> shell(directory.getRoot(), "umount '" + directory + "'");
-}
+    /**
+     * Mounts a new, small ext4 or XFS file system. XFS has reflinks. Reading a file there does not make it look
+     * changed.
+     */
+    public static AutoCloseable mount(String type, Path directory) throws IOException, InterruptedException {
+        assumeTrue(
+                shell(directory, "modprobe -q " + type + " || true; cat /proc/filesystems")
+                        .contains("\t" + type + "\n"),
+                "the kernel lacks " + type);
+        shell(
+                directory,
+                "truncate -s 300M image; /sbin/mkfs." + type + " -q image; mount -o loop,noatime image \"$PWD\"");
+        return () -> shell(directory.getRoot(), "umount '" + directory + "'");
+    }
 
-static String randomChanges(Random random, int count) {
+    static String randomChanges(Random random, int count) {
         List<String> changes = List.of(
                 "rm -rf A",
                 "rm -rf A; mkdir -p A",
@@ -64,16 +73,16 @@ static String randomChanges(Random random, int count) {
                 "setfattr -h -x trusted.n A",
                 "[ -d A ] && setfacl -d -m u:N:r A");
         List<String> paths = List.of("a", "b", "a.b", "a/a", "a/b", "b/a", "a/a/a", "c");
-                StringBuilder script = new StringBuilder("set +e; exec 2>/dev/null\n");
-                for (int i = 0; i < count; i++) {
-                    script.append(changes.get(random.nextInt(changes.size()))
-                                    .replace("A", paths.get(random.nextInt(paths.size())))
-                                    .replace("B", paths.get(random.nextInt(paths.size())))
-                                    .replace("N", Integer.toString(1 + random.nextInt(400_000))))
-                            .append('\n');
-                }
-return script + "true";
-}
+        StringBuilder script = new StringBuilder("set +e; exec 2>/dev/null\n");
+        for (int i = 0; i < count; i++) {
+            script.append(changes.get(random.nextInt(changes.size()))
+                            .replace("A", paths.get(random.nextInt(paths.size())))
+                            .replace("B", paths.get(random.nextInt(paths.size())))
+                            .replace("N", Integer.toString(1 + random.nextInt(400_000))))
+                    .append('\n');
+        }
+        return script + "true";
+    }
 
     public static String shell(Path in, String script) throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder("bash", "-e", "-o", "pipefail")

@@ -2,8 +2,6 @@ package io.skep.engine.copy;
 
 import static io.skep.engine.copy.TestTrees.LISTING;
 import static io.skep.engine.copy.TestTrees.shell;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -312,5 +310,4 @@ final class TreeCopyTest {
     private void assertIdentical() throws Exception {
         assertThat(shell(copied(), LISTING)).isEqualTo(shell(source, LISTING));
     }
-
 }

@@ -1,5 +1,10 @@
 package io.skep.engine.copy;
 
+import static io.skep.engine.copy.TestTrees.LISTING;
+import static io.skep.engine.copy.TestTrees.shell;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
@@ -16,10 +21,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static io.skep.engine.copy.TestTrees.LISTING;
-import static io.skep.engine.copy.TestTrees.shell;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Local copies on real file systems, with and without reflinks. */
 @Tag("privileged")
@@ -31,11 +32,14 @@ final class TreeMirrorTest {
     @ParameterizedTest
     @ValueSource(strings = {"ext4", "xfs"})
     void keepsMetadataAndFollowsChanges(String type) throws Exception {
-        try (var _ = TestTrees.mount(type, directory); TreeMirror mirror = mirror()) {
+        try (var _ = TestTrees.mount(type, directory);
+                TreeMirror mirror = mirror()) {
             shell(source(), TestTrees.ALL_METADATA);
             var _ = mirror.begin();
             pass(mirror, false);
-            assertThat(shell(directory, "du -k target/data/sparse | cut -f1").strip()).asInt().isLessThan(200);
+            assertThat(shell(directory, "du -k target/data/sparse | cut -f1").strip())
+                    .asInt()
+                    .isLessThan(200);
             shell(source(), "fallocate -p -l 30M sparse; echo more >> z");
             pass(mirror, false);
             shell(source(), "rm sparse");
@@ -50,8 +54,11 @@ final class TreeMirrorTest {
     @ParameterizedTest
     @ValueSource(strings = {"ext4", "xfs"})
     void seesWritesThroughADirtyMapping(String type) throws Exception {
-        try (var _ = TestTrees.mount(type, directory); TreeMirror mirror = mirror(); Arena arena = Arena.ofConfined();
-                RandomAccessFile file = new RandomAccessFile(source().resolve("mapped").toFile(), "rw")) {
+        try (var _ = TestTrees.mount(type, directory);
+                TreeMirror mirror = mirror();
+                Arena arena = Arena.ofConfined();
+                RandomAccessFile file =
+                        new RandomAccessFile(source().resolve("mapped").toFile(), "rw")) {
             MemorySegment page = file.getChannel().map(FileChannel.MapMode.READ_WRITE, 0, 4096, arena);
             page.fill((byte) 1);
             mirror.pass(false, _ -> {});
@@ -62,7 +69,8 @@ final class TreeMirrorTest {
 
     @Test
     void needsNoSpaceForDataWithReflinks() throws Exception {
-        try (var _ = TestTrees.mount("xfs", directory); TreeMirror mirror = mirror()) {
+        try (var _ = TestTrees.mount("xfs", directory);
+                TreeMirror mirror = mirror()) {
             shell(source(), "fallocate -l 160M large; echo data >> large");
             var _ = mirror.begin();
             mirror.pass(true, _ -> {});
@@ -72,7 +80,8 @@ final class TreeMirrorTest {
 
     @Test
     void stopsBeforeTheDiskIsFull() throws Exception {
-        try (var _ = TestTrees.mount("ext4", directory); TreeMirror mirror = mirror()) {
+        try (var _ = TestTrees.mount("ext4", directory);
+                TreeMirror mirror = mirror()) {
             shell(source(), "fallocate -l 200M large; head -c 100M /dev/zero 1<> large");
             assertThatThrownBy(mirror::begin).hasMessageStartingWith("not enough free space: 201 MiB are needed");
             assertThatThrownBy(() -> mirror.pass(true, _ -> {})).hasMessageStartingWith("not enough free space");
@@ -84,7 +93,10 @@ final class TreeMirrorTest {
     }
 
     private TreeMirror mirror() throws IOException {
-        return new TreeMirror(new TreeMap<>(Map.of("data", Files.createDirectory(source()))), Files.createDirectory(directory.resolve("target")), CopySession.LATER);
+        return new TreeMirror(
+                new TreeMap<>(Map.of("data", Files.createDirectory(source()))),
+                Files.createDirectory(directory.resolve("target")),
+                CopySession.LATER);
     }
 
     private void pass(TreeMirror mirror, boolean last) throws Exception {

@@ -1,5 +1,9 @@
 package io.skep.engine.volume;
 
+import static io.skep.engine.copy.TestTrees.shell;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.skep.common.NodeConditions;
@@ -20,9 +24,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static io.skep.engine.copy.TestTrees.shell;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Restores checkpoints after crashes and on a full disk. Each use of {@link #restart} reads the disk anew. */
 @Tag("privileged")
@@ -43,7 +44,11 @@ final class VolumeCheckpointsTest {
     void restoresOnceAfterACrashAtAnyStep(int steps) throws Exception {
         Volume volume = failedUpdate();
         if (steps > 0) {
-            restart().create(CreateVolume.newBuilder().setName("db.failed").setDriver("local").build());
+            restart()
+                    .create(CreateVolume.newBuilder()
+                            .setName("db.failed")
+                            .setDriver("local")
+                            .build());
         }
         if (steps > 1) {
             shell(directory, "mv -T volumes/db/_data volumes/db.failed/_data");
@@ -88,8 +93,10 @@ final class VolumeCheckpointsTest {
 
     private Volume failedUpdate() throws IOException {
         Volumes volumes = restart();
-        Volume volume = volumes.create(CreateVolume.newBuilder().setName("db").setDriver("local").build());
-        Path staged = Files.createDirectory(volumes.staging().open("copy", Set.of("db")).resolve("db"));
+        Volume volume = volumes.create(
+                CreateVolume.newBuilder().setName("db").setDriver("local").build());
+        Path staged = Files.createDirectory(
+                volumes.staging().open("copy", Set.of("db")).resolve("db"));
         Files.writeString(staged.resolve("file"), "old");
         volumes.checkpoints().add(volume, "one", staged);
         Files.writeString(Path.of(volume.getMountpoint(), "file"), "new");
@@ -105,7 +112,12 @@ final class VolumeCheckpointsTest {
     }
 
     private Volumes restart() throws IOException {
-        return new Volumes(directory.resolve("volumes"), new VolumePlugins(directory.resolve("plugins"), List.of(), loops, loops),
-                new SharedRoot(null, new NodeConditions(InstantSource.system())), Runnable::run, InstantSource.system(), _ -> {});
+        return new Volumes(
+                directory.resolve("volumes"),
+                new VolumePlugins(directory.resolve("plugins"), List.of(), loops, loops),
+                new SharedRoot(null, new NodeConditions(InstantSource.system())),
+                Runnable::run,
+                InstantSource.system(),
+                _ -> {});
     }
 }

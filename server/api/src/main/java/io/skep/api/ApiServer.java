@@ -48,6 +48,7 @@ import io.skep.node.SwarmNode;
 import io.skep.registry.RegistryReplicator;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
+import io.skep.wire.ApiCaller;
 import io.skep.wire.Registry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -180,9 +181,28 @@ public final class ApiServer implements AutoCloseable {
      * Listens on a socket for the dashboard's process, whose connections have only the permissions of their sessions.
      */
     public Closeable listenForDashboard(Path path) throws IOException {
-        Channel channel = bind(path, RequestAuthenticator::markDashboard);
+        return listenForProcess(path, "rw-------", RequestAuthenticator::markDashboard);
+    }
+
+    /** Listens on a socket for a process that acts for a caller; null is a local administrator. */
+    public Closeable listenAs(Path path, @Nullable ApiCaller caller) throws IOException {
+        return listenForProcess(
+                path,
+                "rw-------",
+                caller == null
+                        ? RequestAuthenticator::markLocal
+                        : channel -> RequestAuthenticator.markCaller(channel, caller));
+    }
+
+    /** Listens on a socket that serves only webhooks, for HAProxy's unprivileged user. */
+    public Closeable listenForWebhooks(Path path) throws IOException {
+        return listenForProcess(path, "rw-rw-rw-", RequestAuthenticator::markWebhook);
+    }
+
+    private Closeable listenForProcess(Path path, String mode, Consumer<Channel> mark) throws IOException {
+        Channel channel = bind(path, mark);
         listeners.add(channel);
-        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
         return () -> channel.close().awaitUninterruptibly();
     }
 

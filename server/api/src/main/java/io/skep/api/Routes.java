@@ -23,6 +23,8 @@ import io.skep.api.engine.StatsEndpoints;
 import io.skep.api.engine.VolumeEndpoints;
 import io.skep.api.files.FileTreeEndpoints;
 import io.skep.api.files.FileTreeNodeEndpoints;
+import io.skep.api.follow.FollowEndpoints;
+import io.skep.api.follow.WebhookEndpoint;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
@@ -93,6 +95,7 @@ public final class Routes {
         new FileTreeEndpoints(node, _ -> true).addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
+        new FollowEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(
                         new ClusterProvider(node),
                         new ClusterProvider(node),
@@ -150,6 +153,7 @@ public final class Routes {
                 .addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
+        new FollowEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(
                         new ClusterProvider(seen),
                         new ClusterProvider(node),
@@ -170,7 +174,7 @@ public final class Routes {
         return router;
     }
 
-    /** Returns the router that serves another node the cluster registry and its tasks' file trees. */
+    /** Returns the router that serves another node the cluster registry, its tasks' file trees and the webhook. */
     static Router registryFor(String nodeId, SwarmNode node, EngineProvider engine) {
         Router router = new Router();
         ClusterProvider clusterProvider = new ClusterProvider(node);
@@ -181,6 +185,7 @@ public final class Routes {
                         RegistryPermissions.ofNode(() -> RegistryEndpoints.latestState(clusterProvider), nodeId))
                 .addTo(router);
         new FileTreeNodeEndpoints(node).addForNode(router, nodeId);
+        new WebhookEndpoint(node).addTo(router);
         router.add("GET", RemoteRegistry.SETTINGS, _ -> {
             var _ = engine.engine();
             return new Reply.Buffered(

@@ -24,6 +24,7 @@ import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.SyslogForwarder;
+import io.skep.follow.FollowRunner;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.FeatureLevelFile;
@@ -206,7 +207,14 @@ final class Daemon {
         }
         DashboardProcess dashboard =
                 register("dashboard", new DashboardProcess(server, configuration.execRoot(), conditions));
-        schedule(DashboardProcess.PERIOD, () -> dashboard.check(node.cluster()));
+        FollowRunner git =
+                register("git", new FollowRunner(configuration.dataRoot(), configuration.execRoot(), server::listenAs));
+        WebhookSocket webhooks = new WebhookSocket(server);
+        schedule(DashboardProcess.PERIOD, () -> {
+            dashboard.check(node.cluster());
+            git.check(node.cluster(), () -> node.status().nodeId());
+            webhooks.check(proxy);
+        });
         listeners.open(server);
         HeapTrimmer heap = HeapTrimmer.ofThisProcess();
         schedule(HeapTrimmer.PERIOD, () -> {

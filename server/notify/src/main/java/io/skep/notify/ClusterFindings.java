@@ -7,6 +7,7 @@ import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
+import io.skep.control.explain.FollowFindings;
 import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
@@ -37,6 +38,7 @@ public final class ClusterFindings {
         List<StatusFinding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
         findings.addAll(backups(state, visible, administrator, now));
         findings.addAll(unprotectedData(state, visible, administrator));
+        findings.addAll(FollowFindings.of(state, visible));
         findings.addAll(failingChannels(visible));
         return findings;
     }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -95,7 +96,9 @@ final class Haproxy {
             throws IOException, InterruptedException {
         PrivateFiles.createDirectory(directory);
         PrivateFiles.createDirectory(directory.resolve(CERTIFICATES));
-        Files.createDirectories(directory.resolve(CHROOT));
+        // Whatever the umask, HAProxy's user must reach the socket in it.
+        Files.setPosixFilePermissions(
+                Files.createDirectories(directory.resolve(CHROOT)), PosixFilePermissions.fromString("rwxr-xr-x"));
         for (Map.Entry<String, String> file : setup.files().entrySet()) {
             boolean main = file.getKey().equals(HaproxySetup.CONFIGURATION);
             write(file.getKey(), file.getValue() + (main ? "\nglobal\n  description " + revision + "\n" : ""));

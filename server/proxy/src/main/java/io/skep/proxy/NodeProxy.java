@@ -119,6 +119,11 @@ public final class NodeProxy implements AutoCloseable {
         return serving;
     }
 
+    /** Returns the socket to which HAProxy sends webhooks. */
+    public Path webhookSocket() {
+        return directory.resolve(Haproxy.CHROOT).resolve("webhook.sock");
+    }
+
     /** Applies a configuration in the background. */
     public synchronized void update(ProxyConfig config) {
         ProxyConfig next = config.getSettings().getEnabled() ? config : OFF;

@@ -28,6 +28,11 @@ public final class StackCommand implements Runnable {
                 .addSubcommand(new StackTasksCommand(terminal))
                 .addSubcommand(new StackRemoveCommand(terminal))
                 .addSubcommand(new StackRollbackCommand(terminal))
+                .addSubcommand(new StackFollowCommand(terminal))
+                .addSubcommand(new StackFollowingCommand(terminal))
+                .addSubcommand(new StackSyncCommand(terminal))
+                .addSubcommand(new StackUnfollowCommand(terminal))
+                .addSubcommand(new StackRecipientCommand(terminal))
                 .setCaseInsensitiveEnumValuesAllowed(true);
     }
 

@@ -51,6 +51,9 @@ final class StackRemoveCommand implements Callable<Integer> {
             for (String name : names) {
                 new StackRemoval(api, terminal.clock(), output::print).remove(name, timeout);
                 output.print("Stack " + name + " is removed.");
+                if (api.find(new FollowedStackClient(api, name).path()).has("URL")) {
+                    output.print("The next commit deploys it again, unless you run: skep stack unfollow " + name);
+                }
             }
         }
         return 0;

@@ -72,6 +72,8 @@ final class HostPlanner {
                         && switch (name) {
                             case "haproxy" -> !proxyPorts.isEmpty();
                             case "restic" -> inventory.backup() != null;
+                            case "git", "openssh-client" ->
+                                host.isManager() && inventory.automation().followsStacks();
                             case "containerd", "runc", "nftables" -> settings.runsContainers();
                             default -> true;
                         })

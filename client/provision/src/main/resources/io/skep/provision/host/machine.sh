@@ -43,6 +43,8 @@ has ip || echo "missing-package iproute2"
 has perl || echo "missing-package perl"
 has restic || echo "missing-package restic"
 has haproxy || echo "missing-package haproxy"
+has git || echo "missing-package git"
+has ssh || echo "missing-package openssh-client"
 
 if has ufw && ufw status 2>/dev/null | grep -q '^Status: active'; then
   echo "firewall ufw"

@@ -13,6 +13,7 @@ import io.skep.wire.ClusterSpec;
 import io.skep.wire.Config;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Driver;
+import io.skep.wire.FollowedStack;
 import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
@@ -116,6 +117,7 @@ public final class AuthorizedView implements ClusterState.View {
                     case Network network -> seesNetwork(network) ? network : null;
                     case Secret secret -> shown(secret);
                     case Config config -> shown(config);
+                    case FollowedStack stack -> FollowPolicy.shown(rights, stack);
                     case RegistryImage image ->
                         rights.roleForRepository(RegistryNames.repository(image.getId()))
                                                 .getNumber()

@@ -97,6 +97,10 @@ public final class CommandPolicy {
                         command.getRemoveConfig().getConfigId(),
                         config -> config.getSpec().getAnnotations());
             case ROTATE_DATA -> rotate(command.getRotateData());
+            case UPDATE_FOLLOWED_STACKS -> {
+                String reason = FollowPolicy.denial(rights, command.getUpdateFollowedStacks());
+                yield reason == null ? null : denied(reason);
+            }
             case CREATE_NETWORK -> create(command.getCreateNetwork().getSpec());
             case REMOVE_NETWORK ->
                 checkExisting(

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** Replaces the hints whose command a caller may not run. A command that is not listed here needs the admin role. */
 public final class CallerHints {
     private static final Pattern READS = Pattern.compile(
-            "(docker service (logs|ps|inspect)|skep (why|status|proxy status|job logs|volume (ls|inspect)))( .*)?");
+            "(docker service (logs|ps|inspect)|skep (why|status|proxy status|job logs|stack following|volume (ls|inspect)))( .*)?");
     private static final Pattern CHANGES_SERVICE =
             Pattern.compile("(docker service (update|rollback)|skep job run) .*");
 
@@ -31,6 +31,9 @@ public final class CallerHints {
     }
 
     private static boolean mayRun(ClusterState state, CallerPermissions rights, String command) {
+        if (command.startsWith("skep stack sync ")) {
+            return rights.roleForStack(lastWord(command)).getNumber() >= Role.OPERATOR_VALUE;
+        }
         if (!CHANGES_SERVICE.matcher(command).matches()) {
             return READS.matcher(command).matches();
         }

@@ -7,6 +7,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.follow.WebhookEndpoint;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
@@ -50,6 +51,7 @@ public final class RequestAuthenticator {
 
     private static final AttributeKey<Boolean> DASHBOARD = AttributeKey.valueOf("skep-api-dashboard");
     private static final AttributeKey<BrowserSession> SESSION = AttributeKey.valueOf("skep-api-session");
+    private static final AttributeKey<Boolean> WEBHOOK = AttributeKey.valueOf("skep-api-webhook");
 
     private static final int ROUTERS_MAX = 64;
 
@@ -59,6 +61,7 @@ public final class RequestAuthenticator {
     private final Timings timings = new Timings();
     private final Router local;
     private final Router registry;
+    private final Router webhook = new Router();
     private final Function<ApiCaller, Router> routerFactory;
     private final Map<ApiCaller, Router> routers = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -82,6 +85,7 @@ public final class RequestAuthenticator {
         this.local = local;
         this.registry = registry;
         this.routerFactory = routerFactory;
+        new WebhookEndpoint(node).addTo(webhook);
     }
 
     public Timings timings() {
@@ -95,7 +99,17 @@ public final class RequestAuthenticator {
 
     /** Marks a connection as accepted on the scoped socket of a subject. */
     public static void markScoped(Channel channel, String subject) {
-        channel.attr(CALLER).set(ApiCaller.newBuilder().setName(subject).build());
+        markCaller(channel, ApiCaller.newBuilder().setName(subject).build());
+    }
+
+    /** Marks a connection as that of a known caller. */
+    public static void markCaller(Channel channel, ApiCaller caller) {
+        channel.attr(CALLER).set(caller);
+    }
+
+    /** Marks a connection as accepted on the proxy's socket, where it reaches only the webhook. */
+    public static void markWebhook(Channel channel) {
+        channel.attr(WEBHOOK).set(true);
     }
 
     /** Marks a connection as accepted on the socket of the dashboard's process. */
@@ -111,7 +125,7 @@ public final class RequestAuthenticator {
 
     /** Returns the input mode of a request's endpoint, which is the same for all callers. */
     public Router.InputMode inputMode(String method, String uri) {
-        return local.inputMode(method, uri);
+        return (uri.startsWith(WebhookEndpoint.PATH) ? webhook : local).inputMode(method, uri);
     }
 
     public Reply errorReply(String method, String uri, Throwable cause) {
@@ -200,6 +214,9 @@ public final class RequestAuthenticator {
     }
 
     private Router router(Channel channel) {
+        if (Boolean.TRUE.equals(channel.attr(WEBHOOK).get())) {
+            return webhook;
+        }
         if (Boolean.TRUE.equals(channel.attr(REGISTRY).get())) {
             // Cached per connection: the lookup gets slower with the number of connections, and a push has many
             // requests.

@@ -1,0 +1,94 @@
+package io.skep.control.explain;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.follow.FollowStatus;
+import io.skep.control.follow.FollowedStacks;
+import io.skep.control.follow.StackDrift;
+import io.skep.store.ClusterState;
+import io.skep.wire.FollowedStack;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The findings about stacks that follow git repositories. */
+public final class FollowFindings {
+    private static final int DETAILS_MAX = 5;
+
+    private FollowFindings() {}
+
+    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
+        List<StatusFinding> findings = new ArrayList<>();
+        for (FollowedStack stack : visible.followedStacks().values()) {
+            FollowStatus problem = FollowStatus.problem(state, stack);
+            if (problem != null) {
+                findings.add(describe(stack, problem));
+            }
+            List<String> drift = StackDrift.of(state, stack);
+            if (!drift.isEmpty()) {
+                // Whoever made the change needs no message about it.
+                findings.add(finding(
+                                Severity.NOTICE,
+                                stack,
+                                "it differs from commit " + FollowedStacks.abbreviate(stack.getAppliedCommit()),
+                                drift.stream(),
+                                new Hint(
+                                        "commit the changes, or discard them",
+                                        "skep stack sync --force " + stack.getId()))
+                        .withKey("drift")
+                        .silent());
+            }
+        }
+        return findings;
+    }
+
+    private static StatusFinding describe(FollowedStack stack, FollowStatus problem) {
+        Stream<String> cause = problem.error().lines();
+        return switch (problem.phase()) {
+            case SUSPENDED ->
+                finding(
+                                Severity.WARNING,
+                                stack,
+                                "deployment from git is suspended",
+                                cause,
+                                new Hint("restore the permission, or run skep stack follow as another user", ""))
+                        .withKey("suspended");
+            // The notification was sent when it failed.
+            case FAILED ->
+                finding(
+                                Severity.WARNING,
+                                stack,
+                                "failed to deploy commit " + FollowedStacks.abbreviate(stack.getHead()),
+                                cause,
+                                new Hint(
+                                        "read the log, then push a fix",
+                                        "skep stack following " + stack.getId() + " --log"))
+                        .withKey("failed")
+                        .silent();
+            default ->
+                finding(
+                                Severity.WARNING,
+                                stack,
+                                "failed to read repository "
+                                        + stack.getSettings().getSource().getUrl(),
+                                cause,
+                                new Hint(
+                                        "check the server, the branch and the credentials, then poll again",
+                                        "skep stack sync " + stack.getId()))
+                        .withKey("unreachable");
+        };
+    }
+
+    private static StatusFinding finding(
+            Severity severity, FollowedStack stack, String message, Stream<String> details, Hint hint) {
+        return new StatusFinding(
+                severity,
+                Category.GIT,
+                Subject.stack(stack.getId()),
+                message,
+                details.limit(DETAILS_MAX).toList(),
+                List.of(hint));
+    }
+}

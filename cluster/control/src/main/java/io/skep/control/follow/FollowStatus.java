@@ -1,0 +1,81 @@
+package io.skep.control.follow;
+
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.access.FollowPolicy;
+import io.skep.control.login.DashboardLogins;
+import io.skep.store.ClusterState;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.GitDeployment;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The condition of a followed stack.
+ *
+ * @param error the cause of a problem, or empty
+ */
+public record FollowStatus(Phase phase, String error) {
+    public enum Phase {
+        CHECKING,
+        DEPLOYING,
+        DEPLOYED,
+        FAILED,
+        UNREACHABLE,
+        /** The owner has lost the permission to deploy it. */
+        SUSPENDED
+    }
+
+    /** Returns the status, including work in progress. The state must be unfiltered. */
+    public static FollowStatus of(ClusterState state, FollowedStack stack) {
+        FollowStatus problem = problem(state, stack);
+        if (problem != null && problem.phase() == Phase.SUSPENDED) {
+            return problem;
+        }
+        if (FollowedStacks.due(stack) != null) {
+            return new FollowStatus(Phase.DEPLOYING, "");
+        }
+        if (stack.getPendingPolls() > 0) {
+            return new FollowStatus(Phase.CHECKING, "");
+        }
+        return problem != null ? problem : new FollowStatus(Phase.DEPLOYED, "");
+    }
+
+    /** Returns the stack's problem, which lasts through retries, or null. */
+    public static @Nullable FollowStatus problem(ClusterState state, FollowedStack stack) {
+        String suspension = suspension(state, stack);
+        if (suspension != null) {
+            return new FollowStatus(Phase.SUSPENDED, suspension);
+        }
+        GitDeployment unfinished = FollowedStacks.unfinished(stack);
+        String error =
+                stack.getPollError().isEmpty() && unfinished != null ? unfinished.getError() : stack.getPollError();
+        if (!error.isEmpty()) {
+            return new FollowStatus(Phase.UNREACHABLE, error);
+        }
+        if (!stack.getFailedCommitsList().contains(stack.getHead())) {
+            return null;
+        }
+        return new FollowStatus(
+                Phase.FAILED,
+                stack.getDeploymentsList().stream()
+                        .filter(deployment -> deployment.getCommit().equals(stack.getHead()))
+                        .map(GitDeployment::getError)
+                        .findFirst()
+                        .orElse("this commit has failed before"));
+    }
+
+    /** Returns why the owner's current permissions allow neither polls nor deployments, or null. */
+    public static @Nullable String suspension(ClusterState state, FollowedStack stack) {
+        ApiCaller owner = FollowedStacks.owner(stack);
+        if (owner == null) {
+            return null;
+        }
+        CallerPermissions rights = CallerPermissions.of(CallerPermissions.access(state), owner);
+        boolean revoked =
+                rights.isRevoked() || (!owner.getLoginId().isEmpty() && !DashboardLogins.isCurrent(state, owner));
+        String denial = revoked
+                ? "their certificate or login was revoked"
+                : FollowPolicy.denial(rights, stack.getId(), stack.getSettings());
+        return denial == null ? null : rights.callerName() + " set it up, and may no longer deploy it: " + denial;
+    }
+}

@@ -1,0 +1,229 @@
+package io.skep.control.follow;
+
+import io.skep.common.Times;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
+import io.skep.control.notification.NotificationOutbox;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.FollowReport;
+import io.skep.wire.FollowSettings;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.GitDeployment;
+import io.skep.wire.UpdateFollowedStacks;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state machine of a followed stack. A poll that finds a new commit opens a deployment, which the leader's runner
+ * fetches, starts and finishes. A new leader starts an unfinished deployment again.
+ */
+public final class FollowTransitions {
+    private static final int STACKS_MAX = 200;
+    private static final int HISTORY_MAX = 20;
+    private static final int LOGS_MAX = 5;
+    private static final int FAILED_COMMITS_MAX = 100;
+    private static final int PENDING_POLLS_MAX = 2;
+    private static final int CAUSE_LINES_MAX = 5;
+
+    private final Transaction transaction;
+    private final Instant now;
+    private final FollowedStack.Builder stack;
+
+    private FollowTransitions(Transaction transaction, Instant now, FollowedStack stack) {
+        this.transaction = transaction;
+        this.now = now;
+        this.stack = stack.toBuilder();
+    }
+
+    /**
+     * Creates or replaces the settings, and deploys the branch with them. No credential is kept, so that nobody can
+     * send another user's to a new URL.
+     *
+     * @param owner null for a local administrator
+     * @return {@code created}, {@code updated} or {@code unchanged}
+     */
+    public static String follow(
+            Transaction transaction,
+            Instant now,
+            String name,
+            UpdateFollowedStacks.Follow request,
+            @Nullable ApiCaller owner) {
+        FollowValidation.validate(name, request.getSettings());
+        FollowedStack stored = transaction.state().followedStacks().get(name);
+        if (stored == null && transaction.state().followedStacks().size() >= STACKS_MAX) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "at most " + STACKS_MAX + " stacks can follow a repository; run skep stack unfollow for another");
+        }
+        if (stored != null
+                && stored.getSettings().equals(request.getSettings())
+                && Objects.equals(FollowedStacks.owner(stored), owner)) {
+            return "unchanged";
+        }
+        FollowedStack base = stored != null
+                ? stored
+                : FollowedStack.newBuilder()
+                        .setId(name)
+                        .setWebhookToken(request.getWebhookToken())
+                        .build();
+        new FollowTransitions(transaction, now, base).configure(request.getSettings(), owner);
+        return stored == null ? "created" : "updated";
+    }
+
+    private void configure(FollowSettings settings, @Nullable ApiCaller owner) {
+        cancel("the settings changed");
+        stack.setSettings(settings)
+                .clearOwner()
+                .clearHead()
+                .clearPollError()
+                .clearFailedCommits()
+                .setPendingPolls(1);
+        if (owner != null) {
+            stack.setOwner(owner);
+        }
+        store();
+    }
+
+    /** Returns whether another request for a poll would change nothing. */
+    public static boolean isPollQueued(FollowedStack stack) {
+        return stack.getPendingPolls() >= PENDING_POLLS_MAX;
+    }
+
+    /** Requests a poll. It keeps the revision, so that a step in progress remains valid. */
+    public static void sync(Transaction transaction, String name, boolean force) {
+        FollowedStack stored = FollowedStacks.require(transaction.state(), name);
+        FollowedStack.Builder next =
+                stored.toBuilder().setPendingPolls(Math.min(stored.getPendingPolls() + 1, PENDING_POLLS_MAX));
+        if (force) {
+            if (FollowedStacks.due(stored) != null) {
+                throw new CommandException(
+                        Code.ALREADY_EXISTS, "stack " + name + " is being deployed; wait with skep stack sync " + name);
+            }
+            next.clearHead()
+                    .clearFailedCommits()
+                    .addAllFailedCommits(stored.getFailedCommitsList().stream()
+                            .filter(commit -> !commit.equals(stored.getHead()))
+                            .toList());
+        }
+        transaction.put(Kind.FOLLOWED_STACK, next.build());
+    }
+
+    /**
+     * Stores the outcome of a step, and returns the new revision.
+     *
+     * @throws CommandException ABORTED if the record has changed since the step began
+     */
+    public static long report(Transaction transaction, Instant now, String name, FollowReport report) {
+        FollowedStack stored = transaction.state().followedStacks().get(name);
+        if (stored == null
+                || stored.getRevision() != report.getRevision()
+                || report.hasPolled() != (FollowedStacks.due(stored) == null)) {
+            throw new CommandException(Code.ABORTED, "stack " + name + " has changed since this step began");
+        }
+        new FollowTransitions(transaction, now, stored).apply(report);
+        return transaction.version();
+    }
+
+    private void apply(FollowReport report) {
+        switch (report.getStepCase()) {
+            case POLLED -> polled(report.getPolled());
+            case FETCH_ERROR -> latest().setError(report.getFetchError()).setAwaitsPoll(true);
+            case STARTED ->
+                latest().setState(GitDeployment.State.RUNNING)
+                        .setSubject(report.getStarted())
+                        .setAttempts(latest().getAttempts() + 1)
+                        .clearError();
+            case FINISHED -> finished(report.getFinished());
+            case STEP_NOT_SET -> throw Lookups.invalidArgument();
+        }
+        store();
+    }
+
+    private void polled(FollowReport.Polled poll) {
+        if (poll.getRequested()) {
+            stack.setPendingPolls(stack.getPendingPolls() - 1);
+        }
+        stack.setPollError(poll.getError());
+        if (!poll.getError().isEmpty()) {
+            return;
+        }
+        String head = poll.getHead();
+        if (FollowedStacks.unfinished(stack) != null && latest().getCommit().equals(head)) {
+            latest().setAwaitsPoll(false);
+        } else if (!head.equals(stack.getHead())) {
+            cancel("the branch moved to " + FollowedStacks.abbreviate(head));
+            if (!stack.getFailedCommitsList().contains(head)) {
+                open(head);
+            }
+        }
+        stack.setHead(head);
+    }
+
+    private void open(String commit) {
+        long number = stack.getDeploymentsCount() == 0 ? 1 : latest().getNumber() + 1;
+        stack.addDeployments(
+                0,
+                GitDeployment.newBuilder()
+                        .setId(transaction.version())
+                        .setNumber(number)
+                        .setCommit(commit)
+                        .setStartedAt(Times.of(now)));
+        if (stack.getDeploymentsCount() > HISTORY_MAX) {
+            stack.removeDeployments(HISTORY_MAX);
+        }
+        if (stack.getDeploymentsCount() > LOGS_MAX) {
+            stack.getDeploymentsBuilder(LOGS_MAX).clearLog();
+        }
+    }
+
+    private void finished(FollowReport.Finished result) {
+        String commit = latest().getCommit();
+        latest().setLog(result.getLog());
+        if (result.getError().isEmpty()) {
+            close(GitDeployment.State.SUCCEEDED, "");
+            stack.setAppliedCommit(commit)
+                    .clearAppliedServices()
+                    .putAllAppliedServices(StackDrift.fingerprints(transaction.state(), stack.getId()));
+            return;
+        }
+        close(GitDeployment.State.FAILED, result.getError());
+        List<String> failed = Stream.concat(Stream.of(commit), stack.getFailedCommitsList().stream())
+                .limit(FAILED_COMMITS_MAX)
+                .toList();
+        stack.clearFailedCommits().addAllFailedCommits(failed);
+        if (!result.getNotified()) {
+            NotificationOutbox.post(
+                    transaction,
+                    now,
+                    stack.getId(),
+                    "failed to deploy commit " + FollowedStacks.abbreviate(commit),
+                    result.getError().lines().limit(CAUSE_LINES_MAX).toList(),
+                    "read the log, then push a fix\nskep stack following " + stack.getId() + " --log");
+        }
+    }
+
+    private void cancel(String reason) {
+        if (FollowedStacks.unfinished(stack) != null) {
+            close(GitDeployment.State.CANCELLED, reason);
+        }
+    }
+
+    private void close(GitDeployment.State state, String error) {
+        latest().setState(state).setError(error).setFinishedAt(Times.of(now));
+    }
+
+    private GitDeployment.Builder latest() {
+        return stack.getDeploymentsBuilder(0);
+    }
+
+    private void store() {
+        transaction.put(
+                Kind.FOLLOWED_STACK, stack.setRevision(transaction.version()).build());
+    }
+}

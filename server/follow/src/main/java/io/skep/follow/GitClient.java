@@ -1,0 +1,264 @@
+package io.skep.follow;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.common.ControlCharacters;
+import io.skep.common.GoDuration;
+import io.skep.control.follow.GitUrl;
+import io.skep.linux.SearchPath;
+import io.skep.wire.GitSource;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Runs the system's git with one source's credentials, and with none of the host's git or ssh configuration, keys or
+ * environment.
+ *
+ * <p>{@code timeout} and {@code prlimit} enforce the limits, so that they also hold for git's children and after the
+ * daemon has died. Not thread-safe.
+ */
+final class GitClient implements Closeable {
+    /** For commands that write only their output. */
+    static final long OUTPUT_BYTES_MAX = 1 << 20;
+
+    private static final long MEMORY_BYTES_MAX = 1L << 30;
+    private static final int ERROR_BYTES_MAX = 1000;
+    private static final int TIMED_OUT = 124;
+    private static final Pattern REFERENCE = Pattern.compile("([0-9a-f]{40}|[0-9a-f]{64})\t(.*)");
+    private static final String GIT_CONFIG = """
+            [core]
+            hooksPath = /dev/null
+            bigFileThreshold = 16m
+            sshCommand = ssh -F \\"$HOME/ssh_config\\"
+            [ssh]
+            variant = ssh
+            [credential]
+            helper = store
+            [fetch]
+            fsckObjects = true
+            unpackLimit = 1
+            [pack]
+            threads = 1
+            [maintenance]
+            auto = false
+            [safe]
+            directory = *
+            """;
+    private static final String SSH_CONFIG = """
+            BatchMode yes
+            IdentitiesOnly yes
+            IdentityAgent none
+            IdentityFile "@HOME@/key"
+            PreferredAuthentications publickey
+            StrictHostKeyChecking yes
+            UserKnownHostsFile "@HOME@/known_hosts"
+            GlobalKnownHostsFile /dev/null
+            UpdateHostKeys no
+            LogLevel ERROR
+            ServerAliveInterval 15
+            """;
+
+    private final GitSource source;
+    private final ScratchDirectory home;
+    private final Duration timeout;
+    private final long startNanos = System.nanoTime();
+
+    private GitClient(GitSource source, ScratchDirectory home, Duration timeout) {
+        this.source = source;
+        this.home = home;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Writes the configuration and credentials, which {@link #close} deletes.
+     *
+     * @param runtime a directory in memory
+     * @param timeout for all commands together
+     */
+    static GitClient open(GitSource source, Path runtime, Duration timeout) throws IOException {
+        GitClient git = new GitClient(source, ScratchDirectory.in(runtime), timeout);
+        try {
+            git.configure();
+            return git;
+        } catch (IOException e) {
+            git.close();
+            throw e;
+        }
+    }
+
+    private void configure() throws IOException {
+        write(".gitconfig", GIT_CONFIG);
+        if (!source.getToken().isEmpty()) {
+            // git sends these only to this server, whatever a redirect or submodule names.
+            String user = source.getUsername().isEmpty() ? "x-access-token" : source.getUsername();
+            write(
+                    ".git-credentials",
+                    url().server().replace("://", "://" + encode(user) + ":" + encode(source.getToken()) + "@"));
+        }
+        if (!source.getCaCertificate().isEmpty()) {
+            write("ca.pem", source.getCaCertificate());
+        }
+        if (!source.getSshKey().isEmpty()) {
+            var _ = program("ssh", "openssh-client");
+            write(
+                    "ssh_config",
+                    SSH_CONFIG.replace("@HOME@", home.path().toString().replace("%", "%%")));
+            write("key", source.getSshKey());
+            // A server's .pub file has no host name.
+            write("known_hosts", source.getSshKnownHosts().replaceAll("(?m)^(?=[\\w@.-]+ AAAA)", "* "));
+        }
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+    }
+
+    private void write(String name, String text) throws IOException {
+        Path file = Files.createFile(
+                home.path().resolve(name),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.writeString(file, text.replace("\r", "").strip() + "\n");
+    }
+
+    GitUrl url() {
+        return GitUrl.parse(source.getUrl());
+    }
+
+    boolean hasSshKey() {
+        return !source.getSshKey().isEmpty();
+    }
+
+    /** Returns the commit at the tip of the branch. */
+    String head() throws IOException, InterruptedException {
+        String branch = source.getBranch();
+        String name = branch.isEmpty() ? "HEAD" : "refs/heads/" + branch;
+        // With --heads, the server omits its tags and pull requests.
+        return text(
+                        home.path().resolve("none"),
+                        "ls-remote",
+                        branch.isEmpty() ? "--quiet" : "--heads",
+                        "--",
+                        source.getUrl(),
+                        name)
+                .lines()
+                .map(REFERENCE::matcher)
+                .filter(line -> line.matches() && line.group(2).equals(name))
+                .map(line -> line.group(1))
+                .findFirst()
+                .orElseThrow(() -> new IOException(
+                        branch.isEmpty()
+                                ? "the repository has no default branch; push a commit, or name a branch with --branch"
+                                : "the repository has no branch " + branch));
+    }
+
+    /** Runs a command, and returns its output. */
+    String text(Path repository, String... arguments) throws IOException, InterruptedException {
+        Path output = home.path().resolve("output");
+        run(repository, ProcessBuilder.Redirect.to(output.toFile()), OUTPUT_BYTES_MAX, arguments);
+        return new String(Files.readAllBytes(output), UTF_8);
+    }
+
+    /** Runs a command that may write no file larger than {@code fileBytesMax}. */
+    void run(Path repository, ProcessBuilder.Redirect output, long fileBytesMax, String... arguments)
+            throws IOException, InterruptedException {
+        long seconds =
+                Math.max(1, timeout.minusNanos(System.nanoTime() - startNanos).toSeconds());
+        List<String> command = new ArrayList<>(List.of(
+                program("timeout", "coreutils"),
+                "-k",
+                "2",
+                Long.toString(seconds),
+                program("prlimit", "util-linux"),
+                "--core=0",
+                "--fsize=" + fileBytesMax,
+                "--data=" + MEMORY_BYTES_MAX,
+                program("git", "git")));
+        command.addAll(List.of(arguments));
+        // Beside the repository: a server could fill the runtime directory with the messages of a fetch.
+        Path errors = repository.resolveSibling("errors");
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(home.path().toFile())
+                .redirectOutput(output)
+                .redirectError(errors.toFile());
+        setEnvironment(builder.environment(), repository);
+        Process process = builder.start();
+        try {
+            process.getOutputStream().close();
+            int status = process.waitFor();
+            if (status == TIMED_OUT) {
+                throw new IOException("git timed out after " + GoDuration.format(timeout.toNanos()));
+            }
+            if (status != 0) {
+                throw new IOException(describe(errors, status));
+            }
+        } finally {
+            if (process.isAlive()) {
+                // timeout forwards the signal to its process group.
+                process.destroy();
+                process.onExit().join();
+            }
+        }
+    }
+
+    private void setEnvironment(Map<String, String> environment, Path repository) {
+        environment.keySet().retainAll(Set.of("PATH"));
+        environment.put("HOME", home.path().toString());
+        environment.put("GIT_DIR", repository.toString());
+        environment.put("GIT_CONFIG_NOSYSTEM", "1");
+        environment.put("GIT_ATTR_NOSYSTEM", "1");
+        environment.put("GIT_TERMINAL_PROMPT", "0");
+        environment.put(
+                "GIT_ALLOW_PROTOCOL",
+                "https" + (hasSshKey() ? ":ssh" : "") + (url().transport() == GitUrl.Transport.FILE ? ":file" : ""));
+        if (!source.getCaCertificate().isEmpty()) {
+            environment.put("GIT_SSL_CAINFO", home.path().resolve("ca.pem").toString());
+        }
+    }
+
+    private String describe(Path errors, int status) throws IOException {
+        String text;
+        try (InputStream in = Files.newInputStream(errors)) {
+            text = new String(in.readNBytes(ERROR_BYTES_MAX + source.getToken().length()), UTF_8)
+                    .replace(home.path() + "/", "");
+        }
+        if (text.contains("could not read Username")) {
+            return "the server requires a login, or the repository does not exist; check the URL and --token-file";
+        }
+        if (text.contains("Host key verification failed") || text.contains("HOST IDENTIFICATION HAS CHANGED")) {
+            return "the server's host key is not the stored one; verify it, and pass it with --ssh-known-hosts";
+        }
+        if (text.contains("Permission denied (")) {
+            return "the server rejected the deploy key; add its public key to the repository, and check that the private key has no passphrase";
+        }
+        String cause = (source.getToken().isEmpty() ? text : text.replace(source.getToken(), "***"))
+                .lines()
+                .takeWhile(line -> !line.startsWith("fatal: Could not read from remote"))
+                .map(line -> line.replaceFirst("^(fatal|error): ", "").strip())
+                .filter(line -> !line.isEmpty())
+                .collect(Collectors.joining("; "));
+        return cause.isEmpty() ? "git exited with status " + status : ControlCharacters.escape(cause);
+    }
+
+    private static String program(String name, String debianPackage) throws IOException {
+        return SearchPath.find(name)
+                .orElseThrow(() -> new IOException(name + " is not installed on the leader; install the package "
+                        + debianPackage + " on all managers"));
+    }
+
+    @Override
+    public void close() throws IOException {
+        home.close();
+    }
+}

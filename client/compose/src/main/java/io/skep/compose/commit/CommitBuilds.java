@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  * the image is kept: a new leader has no build cache, and its image would restart the service.
  */
 final class CommitBuilds {
-    private static final String LABEL = "io.skep.build";
+    private static final String LABEL = "io.skep.built-from";
 
     /** The stack with its labels, and the images by the name of their service. */
     record Result(StackModel stack, Map<String, ServiceImage> images) {}

@@ -69,14 +69,16 @@ final class CommitDeployment {
         Map<String, BuildInputs> builds = project.builds(stack, diagnostics);
         StoredLogins logins = new StoredLogins(request.logins(), redactor);
         DeployOptions options = new DeployOptions(
-                request.prune(),
+                true,
                 DeployOptions.Resolve.ALWAYS,
                 logins,
                 new ShippingOptions(ShippingOptions.DEFAULT_BYTES_MAX, InstantSource.system(), log, true));
-        StackPlan plan = new StackPlanner(api, stack, options, diagnostics).planBeforeBuilds();
         if (builds.isEmpty()) {
-            return plan;
+            return new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
         }
+        // Validate before the slow builds. No registry is asked yet, because a name may be that of a built image.
+        DeployOptions offline = new DeployOptions(true, DeployOptions.Resolve.NEVER, logins, options.shipping());
+        var _ = new StackPlanner(api, stack, offline, diagnostics).planBeforeBuilds();
         CommitBuilds.Result built = new CommitBuilds(api, logins, log).build(stack, builds);
         return new StackPlanner(api, built.stack(), options, diagnostics).plan(built.images());
     }

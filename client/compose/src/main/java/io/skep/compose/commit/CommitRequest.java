@@ -29,7 +29,7 @@ record CommitRequest(
         Path checkout,
         String path,
         boolean safe,
-        boolean prune,
+
         Duration timeout,
         String envFile,
         Map<String, String> logins,
@@ -45,7 +45,6 @@ record CommitRequest(
                 checkout(json.text("Checkout")),
                 json.text("Path"),
                 json.flag("Safe"),
-                json.flag("Prune"),
                 seconds == 0 ? StackDeployer.TIMEOUT_DEFAULT : Duration.ofSeconds(seconds),
                 json.text("EnvFile"),
                 json.texts("Logins"),

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The files must not change during the transfer. Symbolic links are not followed.
  */
 final class FileSender {
-    private static final int PIECE_BYTES = 256 << 10;
+    /** Below the packet limit of {@link FileSyncCall}. */
+    private static final int PIECE_BYTES = 120 << 10;
 
     private record Inode(long fileSystem, long number) {}
 

@@ -75,6 +75,7 @@
     <avaje-jsonb.version>3.11</avaje-jsonb.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <angus-mail.version>2.0.5</angus-mail.version>
     <dnsjava.version>3.6.3</dnsjava.version>
     <errorprone.version>2.52.0</errorprone.version>
     <grpc.version>1.83.0</grpc.version>
@@ -198,6 +199,11 @@
         <groupId>dnsjava</groupId>
         <artifactId>dnsjava</artifactId>
         <version>${dnsjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.angus</groupId>
+        <artifactId>angus-mail</artifactId>
+        <version>${angus-mail.version}</version>
       </dependency>
       <dependency>
         <groupId>io.skep</groupId>

@@ -103,6 +103,7 @@
             <configuration>
               <includes>
                 <include>io/skep/api/ClientRequests*</include>
+                <include>io/skep/api/NotificationServers*</include>
                 <include>io/skep/api/SocketApi*</include>
                 <include>io/skep/api/TestCertificate*</include>
                 <include>io/skep/api/TokenRegistry*</include>

@@ -10,7 +10,9 @@ final class HelpLayout {
     private static final int NAME_COLUMN_WIDTH = 14;
     private static final List<Section> SECTIONS = List.of(
             new Section("Deploy applications", List.of("stack", "job", "secret", "config", "registry", "proxy")),
-            new Section("Monitor and troubleshoot", List.of("status", "why", "top", "dashboard", "net", "doctor")),
+            new Section(
+                    "Monitor and troubleshoot",
+                    List.of("status", "why", "notify", "top", "dashboard", "net", "doctor")),
             new Section("Manage data", List.of("volume", "backup")),
             new Section("Manage the cluster", List.of("cluster", "node", "address", "devices", "access", "certs")),
             new Section("Set up this host", List.of("daemon", "completion", "up", "down")));

@@ -17,6 +17,7 @@ import io.skep.cli.net.NetCommand;
 import io.skep.cli.node.DevicesCommand;
 import io.skep.cli.node.NodeCommand;
 import io.skep.cli.node.RebalanceCommand;
+import io.skep.cli.notify.NotifyCommand;
 import io.skep.cli.proxy.ProxyCommand;
 import io.skep.cli.registry.RegistryCommand;
 import io.skep.cli.secret.SecretCommand;
@@ -115,6 +116,7 @@ public final class Main implements Runnable {
         all.put("net", () -> NetCommand.commandLine(terminal));
         all.put("node", () -> NodeCommand.commandLine(terminal));
         all.put("rebalance", () -> FormerSpelling.of("rebalance", new RebalanceCommand(terminal)));
+        all.put("notify", () -> NotifyCommand.commandLine(terminal));
         all.put("proxy", () -> ProxyCommand.commandLine(terminal));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));

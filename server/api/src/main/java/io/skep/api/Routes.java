@@ -34,6 +34,7 @@ import io.skep.api.remote.ClusterBuildNodes;
 import io.skep.api.remote.RemoteContainers;
 import io.skep.api.remote.SwarmContainerList;
 import io.skep.api.status.DaemonLogEndpoints;
+import io.skep.api.status.NotificationEndpoints;
 import io.skep.api.status.StatusEndpoints;
 import io.skep.api.status.UsageEndpoints;
 import io.skep.api.swarm.BalanceEndpoints;
@@ -228,6 +229,7 @@ public final class Routes {
         new SecretEndpoints(clusterProvider).addTo(router);
         new RotationEndpoints(clusterProvider).addTo(router);
         new BalanceEndpoints(clusterProvider).addTo(router);
+        new NotificationEndpoints(clusterProvider).addTo(router);
         new NetworkEndpoints(clusterProvider, networks).addTo(router);
         new NetworkCheckEndpoints(clusterProvider, engineProvider).addTo(router);
         new SwarmContainerList(clusterProvider, node, engineProvider).addTo(router);

@@ -25,6 +25,7 @@ import io.skep.engine.EngineSettings;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.SyslogForwarder;
 import io.skep.follow.FollowRunner;
+import io.skep.linux.HostCertificates;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.FeatureLevelFile;
@@ -33,6 +34,8 @@ import io.skep.node.NodeRunner;
 import io.skep.node.NodeSettings;
 import io.skep.node.SwarmNode;
 import io.skep.node.TrustedClock;
+import io.skep.notify.NotificationRunner;
+import io.skep.notify.NotificationSender;
 import io.skep.proxy.NodeProxy;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
@@ -193,7 +196,12 @@ final class Daemon {
         }
         BackupScheduler backups = register(
                 "backup scheduler", new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())));
-        schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
+        NotificationRunner notifications = register(
+                "notifications", new NotificationRunner(new NotificationSender(new HostCertificates(System.getenv()))));
+        schedule(BackupScheduler.PERIOD, () -> {
+            notifications.check(node.cluster(), () -> node.status().nodeId());
+            backups.check(ManagerBackupCluster.ifLeader(node, engine));
+        });
         CertificateRunner proxyCertificates = register("proxy certificates", new CertificateRunner());
         schedule(
                 CertificateRunner.PERIOD,

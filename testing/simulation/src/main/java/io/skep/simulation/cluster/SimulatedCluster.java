@@ -422,6 +422,7 @@ public final class SimulatedCluster {
                     if (gossip != null) {
                         gossip.check();
                     }
+                    new NotificationSimulation(verdict, random("notifications")).run();
                     new AddressSimulation(verdict, random("address")).run();
                     new OrderSimulation(verdict, random("orders")).run();
                     return;

@@ -392,6 +392,24 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "if (message.type() == MessageType.ANNOUNCE && outranked) { release(); standBy(nowMillis); }",
                     "if (message.type() == MessageType.ANNOUNCE) {}"),
             new PlantedBug(
+                    "a former leader queues its successor's notification again",
+                    "one message per problem",
+                    "control/NotificationCommands",
+                    "progress.getVersion() == channel.getMeta().getVersion().getIndex()",
+                    "true"),
+            new PlantedBug(
+                    "a late acknowledgement removes another notification",
+                    "no lost notification",
+                    "control/NotificationCommands",
+                    "!awaited.equals(delivery.getMessageId())",
+                    "false"),
+            new PlantedBug(
+                    "a flapping problem is resolved each time",
+                    "no notification flood",
+                    "control/ProblemTracker",
+                    "problem.getResolutions() == 0 ? settling",
+                    "true ? settling"),
+            new PlantedBug(
                     "an order is abandoned when the CA's response is lost",
                     "one certificate per renewal",
                     "control/OrderBackoff",

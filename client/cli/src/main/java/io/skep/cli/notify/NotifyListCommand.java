@@ -1,0 +1,66 @@
+package io.skep.cli.notify;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.common.HumanDuration;
+import io.skep.common.JsonView;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code skep notify ls}: lists the channels. */
+@Command(
+        name = "ls",
+        description = "List the notification channels.",
+        footer = "skep notify ls",
+        mixinStandardHelpOptions = true)
+final class NotifyListCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    NotifyListCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        List<JsonView> channels = daemon.api().list(NotifyCommand.PATH);
+        if (format.isJson()) {
+            terminal.printJson(channels.stream().map(JsonView::fields).toList());
+            return CommandLine.ExitCode.OK;
+        }
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("NAME", "TYPE", "SERVER", "LAST MESSAGE", "PENDING", "ERROR"));
+        for (JsonView channel : channels) {
+            rows.add(List.of(
+                    channel.text("Name"),
+                    channel.text("Type"),
+                    channel.text("Target"),
+                    age(channel.text("LastSent")),
+                    Long.toString(channel.number("Pending")),
+                    channel.text("Error")));
+        }
+        TextTable.lines(rows).forEach(terminal.out()::println);
+        return CommandLine.ExitCode.OK;
+    }
+
+    private String age(String time) {
+        return time.isEmpty()
+                ? "-"
+                : HumanDuration.format(Duration.between(
+                                Instant.parse(time), terminal.clock().instant())) + " ago";
+    }
+}

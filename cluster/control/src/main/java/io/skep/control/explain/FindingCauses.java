@@ -1,0 +1,286 @@
+package io.skep.control.explain;
+
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.dependency.Dependency;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.model.Constraint;
+import io.skep.control.model.Constraints;
+import io.skep.control.model.DumpFailure;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.notification.NotificationText;
+import io.skep.control.notification.ObservedProblem;
+import io.skep.control.notification.ObservedProblem.Handling;
+import io.skep.control.orchestrator.SlotKey;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Notification;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.UpdateStatus;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns findings into the problems to notify about. A finding that follows from another one is muted and named in its
+ * cause's text. One that follows from planned work is muted, or expected for a while.
+ */
+public final class FindingCauses {
+    /** Set on the cluster while {@code skep cluster apply} restarts nodes. An interrupted run leaves it behind. */
+    private static final String RESTART_LABEL = "io.skep.cluster.heartbeat";
+
+    private static final Set<Category> DISTURBED_BY_RESTARTS = EnumSet.range(Category.QUORUM, Category.SERVICE);
+    private static final int EFFECTS_NAMED_MAX = 10;
+
+    private final ClusterState state;
+    private final Instant now;
+    private final List<Node> unavailable;
+
+    /** The most important finding about the health of each node and service, by its ID. */
+    private final Map<String, StatusFinding> health = new LinkedHashMap<>();
+
+    /** The unavailable node that took a service of a stack down, by stack. */
+    private final Map<String, String> lostByStack = new LinkedHashMap<>();
+
+    /** The unavailable node that a service waits for, by service ID. */
+    private final Map<String, String> lostByService = new LinkedHashMap<>();
+
+    private final Set<String> stacksWithNotice = new LinkedHashSet<>();
+
+    private FindingCauses(ClusterState state, List<StatusFinding> findings, Instant now) {
+        this.state = state;
+        this.now = now;
+        this.unavailable = state.nodes().values().stream()
+                .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null)
+                .toList();
+        findings.forEach(this::index);
+    }
+
+    /** Returns a problem for each finding, most important first. */
+    public static List<ObservedProblem> problems(ClusterState state, List<StatusFinding> findings, Instant now) {
+        List<StatusFinding> sorted = new ArrayList<>(findings);
+        // The status omits the conditions of a node that is down, but they are not resolved.
+        state.nodes().values().stream()
+                .filter(node -> !isReady(node))
+                .forEach(node -> ClusterConditions.of(state, node)
+                        .forEach(condition -> sorted.add(ClusterStatus.finding(Subject.of(node), condition)
+                                .silent())));
+        sorted.sort(StatusFinding.ORDER);
+        return new FindingCauses(state, sorted, now).group(sorted);
+    }
+
+    private void index(StatusFinding finding) {
+        Subject subject = finding.subject();
+        if (finding.isSilent()) {
+            if (subject.equals(Subject.stack(subject.name()))) {
+                stacksWithNotice.add(subject.name());
+            }
+        } else if (isNodeLoss(finding)
+                || finding.category() == Category.CONDITION
+                || finding.category() == Category.SERVICE) {
+            health.putIfAbsent(subject.id(), finding);
+            Service service = state.services().get(subject.id());
+            Node lost = service == null || unavailable.isEmpty() ? null : awaitedNode(service);
+            if (service != null && lost != null) {
+                lostByService.put(service.getId(), lost.getId());
+                if (finding.severity() == Severity.CRITICAL && !stack(service).isEmpty()) {
+                    lostByStack.putIfAbsent(stack(service), lost.getId());
+                }
+            }
+        }
+    }
+
+    private List<ObservedProblem> group(List<StatusFinding> findings) {
+        Map<StatusFinding, List<StatusFinding>> effects = new LinkedHashMap<>();
+        List<ObservedProblem> problems = new ArrayList<>();
+        for (StatusFinding finding : findings) {
+            StatusFinding root = root(finding);
+            List<StatusFinding> group = effects.computeIfAbsent(root, _ -> new ArrayList<>());
+            if (!root.equals(finding)) {
+                group.add(finding);
+                problems.add(problem(finding, List.of(), Handling.MUTED));
+            }
+        }
+        effects.forEach((root, group) -> problems.add(problem(root, group, handling(root))));
+        return problems;
+    }
+
+    private StatusFinding root(StatusFinding finding) {
+        Set<String> visited = new LinkedHashSet<>();
+        StatusFinding root = finding;
+        while (!isMuted(root)) {
+            StatusFinding cause = health.get(causeId(root));
+            if (cause == null) {
+                break;
+            }
+            if (!visited.add(cause.subject().id())) {
+                return finding;
+            }
+            root = cause;
+        }
+        return root;
+    }
+
+    /** Returns the ID of the node or service whose failure explains a finding, or an empty string. */
+    private String causeId(StatusFinding finding) {
+        Subject subject = finding.subject();
+        Service service = state.services().get(subject.id());
+        if (service != null && finding.category() == Category.SERVICE) {
+            return lostByService.getOrDefault(
+                    service.getId(), lostByStack.getOrDefault(stack(service), failedDependency(service)));
+        }
+        VolumeRecord volume = subject.type().equals("volume") ? state.volumes().get(subject.id()) : null;
+        Node node = state.nodes().get(volume == null ? subject.id() : volume.getNodeId());
+        return node == null || isReady(node) || isNodeLoss(finding) ? "" : node.getId();
+    }
+
+    private String failedDependency(Service service) {
+        for (Dependency dependency : Dependency.of(service)) {
+            Service other = state.services().byName(dependency.service());
+            StatusFinding finding = other == null ? null : health.get(other.getId());
+            if (other != null
+                    && finding != null
+                    && (finding.severity() == Severity.CRITICAL || TaskStates.isJob(other))) {
+                return other.getId();
+            }
+        }
+        return "";
+    }
+
+    /** Returns the unavailable node that has a service's missing task, or without which it cannot be scheduled. */
+    private @Nullable Node awaitedNode(Service service) {
+        Task missing = ServiceHealth.of(state, service, now).example();
+        if (missing == null) {
+            return null;
+        }
+        Set<String> needed = new LinkedHashSet<>(List.of(missing.getNodeId()));
+        if (missing.getNodeId().isEmpty()) {
+            volumes(service).forEach(volume -> needed.add(volume.getNodeId()));
+            List<Constraint> constraints = Constraints.of(missing.getSpec().getPlacement());
+            List<Node> allowed = state.nodes().values().stream()
+                    .filter(node -> Constraints.match(constraints, node))
+                    .toList();
+            if (allowed.stream().noneMatch(Nodes::isAvailable)) {
+                allowed.forEach(node -> needed.add(node.getId()));
+            }
+        }
+        if (missing.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
+            // The replacement of an evicted task waits for resources, or still pulls its image.
+            state.tasksOfService(service.getId()).stream()
+                    .filter(task -> SlotKey.of(service, task).equals(SlotKey.of(service, missing))
+                            && !task.getId().equals(missing.getId()))
+                    .max(Comparator.comparing(TaskStates::createdAt))
+                    .filter(task -> TaskStates.sameVersion(task, missing))
+                    .ifPresent(task -> needed.add(task.getNodeId()));
+        }
+        return unavailable.stream()
+                .filter(node -> needed.contains(node.getId()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private boolean isMuted(StatusFinding finding) {
+        Node node = state.nodes().get(isNodeLoss(finding) ? finding.subject().id() : causeId(finding));
+        if (finding.isSilent() || (node != null && isDrained(node))) {
+            return true;
+        }
+        Service service = state.services().get(finding.subject().id());
+        return service != null
+                && switch (finding.category()) {
+                    case SERVICE -> isInSafeUpdate(service) || volumes(service).anyMatch(VolumeRecords::isMoving);
+                    case UPDATE -> isInSafeUpdate(service) || stacksWithNotice.contains(stack(service));
+                    default -> false;
+                };
+    }
+
+    private boolean isInSafeUpdate(Service service) {
+        return StackUpdates.isActive(
+                state, StackUpdates.stackOf(service.getSpec().getAnnotations()));
+    }
+
+    private Handling handling(StatusFinding finding) {
+        if (isMuted(finding)) {
+            return Handling.MUTED;
+        }
+        Cluster cluster = state.cluster();
+        Service service = state.services().get(finding.subject().id());
+        boolean restarting =
+                cluster != null && cluster.getSpec().getAnnotations().containsLabels(RESTART_LABEL);
+        boolean updating = service != null && service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
+        return (restarting || updating) && DISTURBED_BY_RESTARTS.contains(finding.category())
+                ? Handling.EXPECTED
+                : Handling.NORMAL;
+    }
+
+    private static ObservedProblem problem(StatusFinding finding, List<StatusFinding> effects, Handling handling) {
+        Subject subject = finding.subject();
+        List<String> details = new ArrayList<>(finding.details());
+        Severity severity = finding.severity();
+        if (!effects.isEmpty()) {
+            int more = effects.size() - EFFECTS_NAMED_MAX;
+            details.addFirst(effects.stream()
+                    .limit(EFFECTS_NAMED_MAX)
+                    .map(effect -> effect.subject().name())
+                    .collect(Collectors.joining(", ", "affects ", more > 0 ? " and " + more + " more" : "")));
+            severity = Collections.min(List.of(severity, effects.getFirst().severity()));
+        }
+        // A manager that is down stays the same problem when it is demoted.
+        Category category = isNodeLoss(finding) ? Category.NODE : finding.category();
+        return new ObservedProblem(
+                String.join("/", category.name(), subject.type(), subject.id(), finding.key()),
+                switch (severity) {
+                    case CRITICAL -> Notification.Severity.CRITICAL;
+                    case WARNING -> Notification.Severity.WARNING;
+                    case NOTICE -> Notification.Severity.INFO;
+                },
+                NotificationText.describe(
+                        (subject.equals(Subject.CLUSTER) ? "" : subject.type() + " " + subject.name() + ": ")
+                                + DumpFailure.withoutOutput(finding.message()),
+                        details,
+                        finding.hints().stream()
+                                .map(hint -> hint.text() + "\n" + hint.command())
+                                .toList()),
+                handling);
+    }
+
+    private Stream<VolumeRecord> volumes(Service service) {
+        return VolumeRecords.mounts(state, service).stream()
+                .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())));
+    }
+
+    private static String stack(Service service) {
+        return service.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+    }
+
+    private static boolean isNodeLoss(StatusFinding finding) {
+        return finding.category() == Category.NODE || finding.category() == Category.MANAGER;
+    }
+
+    private static boolean isReady(Node node) {
+        return node.getStatus().getState() == NodeStatus.State.READY;
+    }
+
+    private static boolean isDrained(Node node) {
+        return node.getSpec().getAvailability() == NodeSpec.Availability.DRAIN;
+    }
+}

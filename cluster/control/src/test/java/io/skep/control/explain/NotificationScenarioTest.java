@@ -1,0 +1,246 @@
+package io.skep.control.explain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestCluster;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.command.NotificationCommands;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.model.DumpFailure;
+import io.skep.control.notification.NotificationOutbox;
+import io.skep.control.notification.ObservedProblem;
+import io.skep.control.notification.ProblemTracker;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.ChannelSettings;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Notification;
+import io.skep.wire.NotificationChannel;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.UpdateNotifications;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The messages that an owner gets while things happen to a cluster. */
+class NotificationScenarioTest {
+    private static final List<Member> MEMBERS = List.of(new Member("oak", "oak:2377", true, true, true));
+
+    private final TestCluster cluster = new TestCluster(1, node("oak"), node("elm"));
+    private final List<StatusFinding> others = new ArrayList<>();
+    private final List<Notification> messages = new ArrayList<>();
+    private NotificationChannel channel = NotificationChannel.newBuilder()
+            .setSettings(ChannelSettings.newBuilder().setDelaySeconds(120))
+            .build();
+    private Instant now = ControlFixtures.START;
+
+    private static Node node(String id) {
+        Node.Builder node = ControlFixtures.node(id);
+        node.getDescriptionBuilder().setHostname(id).setFeatureLevel(FeatureLevel.CURRENT);
+        return node.build();
+    }
+
+    private void create(String name, String host) {
+        Service.Builder service = ControlFixtures.service(name, 1);
+        service.getSpecBuilder().getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==" + host);
+        service.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, name);
+        cluster.create(service);
+        cluster.advance(Duration.ofSeconds(1));
+    }
+
+    private void report(Severity severity, String key) {
+        others.add(new StatusFinding(severity, Category.BACKUP, Subject.CLUSTER, key).withKey(key));
+    }
+
+    /** Lets time pass, and returns the titles of the new messages. */
+    private List<String> after(int seconds) {
+        cluster.advance(Duration.ofMinutes(1));
+        ClusterState state = cluster.state();
+        List<StatusFinding> findings = new ArrayList<>(new ClusterStatus(state, state, MEMBERS, now).findings());
+        findings.addAll(others);
+        List<ObservedProblem> problems = FindingCauses.problems(state, findings, now);
+        messages.clear();
+        for (int passed = 0; passed < seconds; passed += 5) {
+            ProblemTracker.advance(channel, problems, now).ifPresent(progress -> {
+                channel = channel.toBuilder()
+                        .clearProblems()
+                        .addAllProblems(progress.getProblemsList())
+                        .build();
+                messages.addAll(progress.getMessagesList());
+            });
+            now = now.plusSeconds(5);
+        }
+        return messages.stream().map(Notification::getTitle).toList();
+    }
+
+    @Test
+    void deadNodeIsOneMessageAndHidesNoUnrelatedProblem() {
+        for (int i = 0; i < 20; i++) {
+            create("app" + i, "elm");
+        }
+        cluster.setNodeState("elm", NodeStatus.State.DOWN);
+        assertThat(after(120)).isEmpty();
+        assertThat(after(5)).containsExactly("node elm: node is down");
+        assertThat(messages.getFirst().getSeverity()).isEqualTo(Notification.Severity.CRITICAL);
+        assertThat(messages.getFirst().getBody()).contains("affects app0, ", "and 10 more", "docker node rm elm");
+        create("typo", "oka");
+        assertThat(after(3600)).containsExactly("service typo: 0/1 tasks running");
+        cluster.setNodeState("elm", NodeStatus.State.READY);
+        assertThat(after(3600)).containsExactly("Resolved: node elm: node is down");
+    }
+
+    @Test
+    void evictedTaskThatFindsNoPlaceBelongsToItsNode() {
+        Service.Builder service = ControlFixtures.service("web", 2);
+        service.getSpecBuilder().getTaskBuilder().getPlacementBuilder().setMaxReplicas(1);
+        cluster.create(service);
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.setNodeState("elm", NodeStatus.State.DOWN);
+        assertThat(after(3600)).containsExactly("node elm: node is down");
+        assertThat(messages.getFirst().getBody()).contains("affects web");
+    }
+
+    @Test
+    void drainIsSilentEvenForAManagerThatIsSwitchedOff() {
+        create("db", "oak");
+        cluster.setAvailability("oak", NodeSpec.Availability.DRAIN);
+        assertThat(after(3600)).isEmpty();
+        cluster.setNodeState("oak", NodeStatus.State.DOWN);
+        assertThat(after(3600)).isEmpty();
+        cluster.setAvailability("oak", NodeSpec.Availability.ACTIVE);
+        assertThat(after(3600)).containsExactly("node oak: node is down");
+    }
+
+    @Test
+    void upgradeIsSilentUnlessANodeStaysAway() {
+        cluster.change(transaction -> {
+            Cluster.Builder upgrading =
+                    Objects.requireNonNull(transaction.state().cluster()).toBuilder();
+            upgrading.getSpecBuilder().getAnnotationsBuilder().putLabels("io.skep.cluster.heartbeat", "5");
+            transaction.put(Kind.CLUSTER, upgrading.build());
+        });
+        cluster.setNodeState("elm", NodeStatus.State.DOWN);
+        assertThat(after(900)).isEmpty();
+        assertThat(after(5)).hasSize(1);
+    }
+
+    @Test
+    void stackInASafeUpdateIsSilent() {
+        create("shop", "nowhere");
+        create("other", "nowhere");
+        Transaction transaction = new Transaction(cluster.state(), now);
+        transaction.put(
+                Kind.STACK_UPDATE,
+                StackUpdate.newBuilder().setId("update").setStack("shop").build());
+        ClusterState state = transaction.commit();
+        assertThat(FindingCauses.problems(state, new ClusterStatus(state, state, MEMBERS, now).findings(), now))
+                .extracting(ObservedProblem::handling)
+                .containsExactly(ObservedProblem.Handling.NORMAL, ObservedProblem.Handling.MUTED);
+    }
+
+    @Test
+    void conditionIsNotResolvedByTheDeathOfItsNode() {
+        NodeConditionReport full = NodeConditionReport.newBuilder()
+                .setType("disk_pressure")
+                .setMessage("little space")
+                .build();
+        cluster.node("elm", elm -> elm.getDescriptionBuilder().addConditions(full));
+        others.add(ClusterStatus.finding(Subject.of(cluster.node("elm")), full));
+        assertThat(after(600)).containsExactly("node elm: little space");
+        others.clear();
+        cluster.setNodeState("elm", NodeStatus.State.DOWN);
+        assertThat(after(600)).containsExactly("node elm: node is down");
+    }
+
+    @Test
+    void shortProblemsAreSilentAndAFlappingOneStaysOpen() {
+        List<String> titles = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            report(Severity.WARNING, "long");
+            titles.addAll(after(180));
+            others.clear();
+            report(Severity.WARNING, "short");
+            titles.addAll(after(100));
+            others.clear();
+        }
+        assertThat(titles).containsExactly("long", "Resolved: long", "long");
+        assertThat(after(86_400)).containsExactly("Resolved: long");
+        assertThat(channel.getProblemsList()).isEmpty();
+    }
+
+    @Test
+    void problemIsSentAgainOnlyWhenItBecomesCritical() {
+        List<String> titles = new ArrayList<>();
+        for (Severity severity : List.of(Severity.WARNING, Severity.CRITICAL, Severity.WARNING, Severity.CRITICAL)) {
+            others.clear();
+            others.add(new StatusFinding(severity, Category.CERTIFICATE, Subject.CLUSTER, severity.name()));
+            titles.addAll(after(600));
+        }
+        assertThat(titles).containsExactly("WARNING", "CRITICAL");
+    }
+
+    @Test
+    void noticeIsSentOnceAndASilentFindingNever() {
+        report(Severity.NOTICE, "new version");
+        others.add(new StatusFinding(Severity.WARNING, Category.GIT, Subject.stack("shop"), "failed").silent());
+        assertThat(after(86_400)).containsExactly("new version");
+        others.clear();
+        assertThat(after(600)).isEmpty();
+        report(Severity.NOTICE, "new version");
+        assertThat(after(600)).isEmpty();
+    }
+
+    @Test
+    void problemsThatStartTogetherShareAMessageOfLimitedSize() {
+        report(Severity.WARNING, "first");
+        assertThat(after(20)).isEmpty();
+        for (int i = 0; i < 1000; i++) {
+            report(Severity.WARNING, "problem " + i);
+        }
+        assertThat(after(200)).containsExactly("first (and 499 more)");
+        assertThat(messages.getFirst().getSerializedSize()).isLessThan(4096);
+    }
+
+    @Test
+    void clockThatWasAheadPostponesNothing() {
+        report(Severity.WARNING, DumpFailure.exited("db", 1, "password=secret"));
+        assertThat(after(10)).isEmpty();
+        now = now.minus(Duration.ofDays(365));
+        assertThat(after(125)).containsExactly("the dump command in container db exited with 1");
+    }
+
+    @Test
+    void outboxKeepsTheNewestMessagesAcrossNewSettingsAndLeaders() {
+        Function<String, Command.Builder> put = topic -> Command.newBuilder()
+                .setUpdateNotifications(UpdateNotifications.newBuilder()
+                        .setChannel("phone")
+                        .setPut(ChannelSettings.newBuilder().setUrl("https://ntfy.test/" + topic)));
+        assertThat(cluster.rejection(put.apply("wrong"))).isNull();
+        IntStream.range(0, 60)
+                .forEach(i -> cluster.change(transaction -> NotificationOutbox.post(
+                        transaction, now, "shop", "event " + i, List.of("cause"), "retry\nskep status")));
+        cluster.changeLeader();
+        assertThat(cluster.rejection(put.apply("right"))).isNull();
+        List<Notification> outbox =
+                NotificationCommands.require(cluster.state(), "phone").getOutboxList();
+        assertThat(outbox).hasSize(50).extracting(Notification::getId).doesNotHaveDuplicates();
+        assertThat(outbox.getFirst().getBody()).isEqualTo("stack shop: event 10\n  cause\nFix: retry\n  skep status");
+    }
+}

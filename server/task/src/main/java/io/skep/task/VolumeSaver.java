@@ -6,6 +6,7 @@ import io.skep.backup.restic.ResticSnapshot;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
+import io.skep.engine.copy.IdleTree;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
@@ -31,19 +32,28 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Backs up a volume or a bind source of this node. A first pass uploads the data while its writers run, so that the
- * final pass, for which they are paused or stopped, reads only the files that have changed since.
+ * final pass, for which they are paused or stopped, reads only the files that have changed since. That pass still
+ * visits every file, so it is omitted if there are many and none has changed.
  */
 final class VolumeSaver implements VolumeJobWorker.Job {
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
     private static final Duration TIMESTAMP_MARGIN = Duration.ofSeconds(2);
     private static final int FINAL_PASSES_MAX = 3;
+    private static final Logger LOG = LoggerFactory.getLogger(VolumeSaver.class);
+
+    /** With fewer files, the final pass is as quick as tagging the first, which locks the repository. */
+    private static final int MANY_FILES = 10_000;
 
     private final Supplier<Containers> containers;
     private final Supplier<Volumes> volumes;
@@ -96,20 +106,43 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             return restic.backUp(data, order.getClusterId(), tags, Restic.TRANSFER_TIMEOUT)
                     .snapshot();
         }
-        Instant start = Instant.now().minus(TIMESTAMP_MARGIN);
+        Instant start = Instant.now();
         sync(data);
-        String first = restic.backUp(data, order.getClusterId(), ResticSnapshot.PARTIAL, Restic.TRANSFER_TIMEOUT)
-                .snapshot();
-        if (mode == VolumeJob.Mode.STOP) {
-            tasks.stop();
+        try (IdleTree idle = observe(data, start)) {
+            Restic.Saved first =
+                    restic.backUp(data, order.getClusterId(), ResticSnapshot.PARTIAL, Restic.TRANSFER_TIMEOUT);
+            if (mode == VolumeJob.Mode.STOP) {
+                tasks.stop();
+            }
+            if (first.complete() && idle != null && idle.files() >= MANY_FILES && idle.isUnchanged()) {
+                Optional<String> tagged = restic.retag(first.snapshot(), tags);
+                if (tagged.isPresent()) {
+                    return tagged.get();
+                }
+            }
+            return finish(order, claim, restic, left -> {
+                markChangedFiles(data, start.minus(TIMESTAMP_MARGIN));
+                return restic.backUp(data, order.getClusterId(), tags, left.get(), "--parent", first.snapshot());
+            });
         }
+    }
+
+    private @Nullable IdleTree observe(Path data, Instant synced) {
+        try {
+            return IdleTree.observe(data, volumes.get().staging().scratch(), synced);
+        } catch (IOException e) {
+            // A full disk, a mount point or a long path is no obstacle to restic.
+            LOG.info("backup: cannot tell whether {} is idle: {}", data, e.getMessage());
+            return null;
+        }
+    }
+
+    private String finish(VolumeJobOrder order, VolumeClaim claim, Restic restic, Pass pass)
+            throws IOException, InterruptedException {
         Duration limit = Duration.ofSeconds(order.getDowntimeLimitSeconds());
         // A task that is about to start, as after a restore or an update, cannot be paused yet.
         for (int attempt = 0; attempt < FINAL_PASSES_MAX; attempt++) {
-            Restic.Saved saved = finalPass(claim, limit, left -> {
-                markChangedFiles(data, start);
-                return restic.backUp(data, order.getClusterId(), tags, left.get(), "--parent", first);
-            });
+            Restic.Saved saved = finalPass(claim, limit, pass);
             if (saved.complete()) {
                 return saved.snapshot();
             }

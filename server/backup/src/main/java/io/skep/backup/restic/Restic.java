@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -229,6 +230,26 @@ public final class Restic implements AutoCloseable {
             }
         }
         return id;
+    }
+
+    /**
+     * Replaces the tags of a snapshot, which gives it a new ID.
+     *
+     * @return that ID, or empty if another command uses the repository
+     */
+    public Optional<String> retag(String snapshot, String tags) throws IOException, InterruptedException {
+        try {
+            var _ = executeOnce(QUERY_TIMEOUT, List.of("tag", "--set", tags, snapshot), Restic::discard);
+        } catch (ResticException e) {
+            if (e.isLocked()) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+        return objects(query(QUERY_TIMEOUT, "snapshots", "--no-lock", "--tag", tags)).stream()
+                .filter(each -> each.get("original") instanceof String original && original.startsWith(snapshot))
+                .map(each -> String.valueOf(each.get("id")).substring(0, snapshot.length()))
+                .findAny();
     }
 
     /** Returns the sum of the file sizes in a snapshot. */

@@ -166,6 +166,21 @@ final class ResticTest {
 
     @Test
     @Timeout(value = 110, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void retagsASnapshot() throws Exception {
+        Path data = Files.createDirectories(root.resolve("volume/_data"));
+        try (Restic restic = new Restic(localRepository(), directories())) {
+            String first =
+                    restic.backUp(data, "one", ResticSnapshot.PARTIAL, TIMEOUT).snapshot();
+            String id = restic.retag(first, "volume=a,number=7").orElseThrow();
+            assertThat(restic.snapshots()).singleElement().satisfies(snapshot -> {
+                assertThat(snapshot.id()).startsWith(id);
+                assertThat(snapshot.tag()).isEqualTo("volume=a");
+                assertThat(snapshot.number()).isEqualTo(7);
+            });
+        }
+    }
+
+    @Test
     void restoresDespiteAnExclusiveLock() throws Exception {
         Path data = Files.createDirectories(root.resolve("volume/_data"));
         Files.writeString(data.resolve("db"), "rows");
@@ -187,6 +202,7 @@ final class ResticTest {
             Process holder = command.start();
             try (var _ = Files.newOutputStream(pipe)) {
                 assertThat(root.resolve("repository/locks")).isNotEmptyDirectory();
+                assertThat(restic.retag(snapshot, "volume=b")).isEmpty();
 
                 assertThat(new RepositorySetup(directories())
                                 .prepare(repository(local.getLocation()).build(), local))

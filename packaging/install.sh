@@ -156,6 +156,10 @@ prepare_client
 [ ! -e "$client" ] || mv "$client" "$work/previous"
 mv "$work/skep-client" "$client"
 ln -sfn "$client/bin/skep" "$bin/skep"
+if [ "${SKEP_TRAIN:-}" != no ]; then
+  echo "Creating the AOT cache, for faster starts"
+  "$client/bin/skep" --create-aot-cache </dev/null || true
+fi
 printf 'Installed %s as %s\n' "$version" "$bin/skep"
 case :$PATH: in
   *:"$bin":*)

@@ -48,6 +48,11 @@ public final class ApiExchange {
         this.connection = connection;
     }
 
+    /** Initializes the classes of an exchange, which takes far longer than the exchange itself. */
+    public static void preload() {
+        var _ = new EmbeddedChannel(new HttpClientCodec()).finishAndReleaseAll();
+    }
+
     /**
      * Sends a request whose body is in memory, and reads the head of the response.
      *

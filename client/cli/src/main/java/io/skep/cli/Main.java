@@ -26,6 +26,7 @@ import io.skep.cli.status.StatusCommand;
 import io.skep.cli.status.TopCommand;
 import io.skep.cli.status.WhyCommand;
 import io.skep.cli.volume.VolumeCommand;
+import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -57,12 +58,24 @@ public final class Main implements Runnable {
         this.spec = CommandSpec.create();
     }
 
-    public static void main(String[] arguments) {
-        System.exit(run(CommandContext.system(), arguments));
+    public static void main(String[] arguments) throws InterruptedException {
+        // picocli's searches for these classes take time, and no option needs them.
+        System.setProperty("picocli.disable.closures", "true");
+        System.setProperty("picocli.converters.excludes", "java.sql.*");
+        Thread preload = Thread.ofPlatform().name("preload").start(ApiExchange::preload);
+        CommandContext terminal = CommandContext.system();
+        CommandLine command = commandLine(terminal, arguments);
+        // Two threads that initialize Netty's classes in different orders could deadlock.
+        preload.join();
+        System.exit(execute(command, terminal, arguments));
     }
 
     public static int run(CommandContext terminal, String... arguments) {
-        int code = commandLine(terminal, arguments).execute(arguments);
+        return execute(commandLine(terminal, arguments), terminal, arguments);
+    }
+
+    private static int execute(CommandLine command, CommandContext terminal, String... arguments) {
+        int code = command.execute(arguments);
         terminal.out().flush();
         terminal.err().flush();
         return code;

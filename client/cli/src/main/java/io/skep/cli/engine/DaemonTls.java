@@ -4,6 +4,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.certs.x509.Certificates;
+import io.skep.certs.x509.P256SignatureProvider;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,12 @@ final class DaemonTls {
         CA_FILE,
         PUBLIC_ROOTS
     }
+
+    /**
+     * The JDK generates keys for X25519 and for the first NIST curve. With P-256 there, it would first compute a large
+     * table.
+     */
+    private static final String[] KEY_EXCHANGE_GROUPS = {"x25519", "secp384r1", "secp256r1", "secp521r1"};
 
     private final Path directory;
     private final Verification verification;
@@ -58,6 +66,7 @@ final class DaemonTls {
         SSLSocket socket = (SSLSocket) factory().createSocket(transport, host, transport.getPort(), true);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        parameters.setNamedGroups(KEY_EXCHANGE_GROUPS);
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;
@@ -70,6 +79,7 @@ final class DaemonTls {
                 .toList();
         if (factory == null || !times.equals(loadedTimes)) {
             try {
+                P256SignatureProvider.prefer();
                 SSLContext context = SSLContext.getInstance("TLS");
                 context.init(keyManagers(), trustManagers(), null);
                 factory = context.getSocketFactory();
@@ -107,6 +117,6 @@ final class DaemonTls {
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(roots);
-        return trust.getTrustManagers();
+        return new TrustManager[] {new ExactNameTrustManager((X509ExtendedTrustManager) trust.getTrustManagers()[0])};
     }
 }

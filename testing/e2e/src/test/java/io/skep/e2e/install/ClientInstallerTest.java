@@ -38,12 +38,20 @@ final class ClientInstallerTest {
 
     @Test
     void installsAClientThatFetchesOnlyTheHostsPackage() throws IOException {
-        Shell.Result installed = lab.asUser(INSTALL + """
+        Shell.Result installed = lab.asUser("unset SKEP_TRAIN; " + INSTALL + """
                  && export PATH="$HOME/.local/bin:$PATH"
                 SKEP_JAVA_OPTIONS=-XshowSettings:properties skep --version
                 """);
         assertThat(installed.expect()).contains("Installed skep ");
         assertThat(installed.err()).contains("java.home = " + lab.home().resolve(CLIENT + "/java"));
+        assertThat(lab.asUser("_JAVA_OPTIONS=-Xlog:class+load .local/bin/skep --version")
+                        .expect())
+                .contains("picocli.CommandLine source: shared objects file");
+        assertThat(lab.asUser("mv %1$s moved; moved/bin/skep --version 2>&1; mv moved %1$s".formatted(CLIENT))
+                        .lines())
+                .singleElement()
+                .asString()
+                .startsWith("skep ");
         lab.downloads().clear();
 
         try (DebianLab hosts = new DebianLab("cin")) {

@@ -213,6 +213,8 @@ class InstallTest {
         shell("install -d -m 700 etc/certs && cp skep-certs/machines/oak/*.* etc/certs/");
         shell("cp etc/certs/daemon.json etc/daemon.json && ln -s " + directory + "/skep/bin/skepd skepd");
         shell("skep/bin/lib/train");
+        assertThat(shell("_JAVA_OPTIONS=-Xlog:class+load skep/bin/skep --version | grep ' picocli.CommandLine '"))
+                .contains("source: shared objects file");
         // Neither an in-place upgrade nor a copy, whose AOT cache is invalid, may print a warning.
         shell("tar -xz <" + archive + " && cp -r skep copy");
         assertThat(shell("copy/bin/skep --version 2>&1")).startsWith("skep ").doesNotContain("\n");

@@ -99,6 +99,7 @@ final class InstallerLab implements AutoCloseable {
                 "HOME=" + home(),
                 "PATH=" + directory.resolve("tools"),
                 "SHELL=/bin/bash",
+                "SKEP_TRAIN=no",
                 "URL=" + url(),
                 "sh",
                 "-ec",

@@ -126,7 +126,6 @@ final class FollowSteps {
                                 Map.entry("Commit", deployment.getCommit()),
                                 Map.entry("Checkout", files.toString()),
                                 Map.entry("Path", settings.getPath()),
-                                Map.entry("Prune", true),
                                 Map.entry("Safe", !settings.getNoSafe()),
                                 Map.entry("TimeoutSeconds", settings.getTimeoutSeconds()),
                                 Map.entry(

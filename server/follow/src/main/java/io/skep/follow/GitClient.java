@@ -180,6 +180,10 @@ final class GitClient implements Closeable {
                 "-k",
                 "2",
                 Long.toString(seconds),
+                // It would inherit the daemon's protection from the OOM killer.
+                program("choom", "util-linux"),
+                "--adjust=1000",
+                "--",
                 program("prlimit", "util-linux"),
                 "--core=0",
                 "--fsize=" + fileBytesMax,

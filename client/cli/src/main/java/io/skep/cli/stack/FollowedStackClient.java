@@ -27,7 +27,7 @@ record FollowedStackClient(ApiClient api, String name) {
     }
 
     void sync(boolean force) throws IOException {
-        api.send(ApiRequest.of("POST", path() + "/sync?force=" + force));
+        api.download(ApiRequest.of("POST", path() + "/sync?force=" + force));
     }
 
     /** Returns the number of the last deployment that has finished, or zero. */

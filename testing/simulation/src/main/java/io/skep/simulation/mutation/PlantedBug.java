@@ -410,6 +410,24 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "problem.getResolutions() == 0 ? settling",
                     "true ? settling"),
             new PlantedBug(
+                    "a failed commit is deployed again when the branch returns to it",
+                    "failed commit not retried",
+                    "control/FollowTransitions",
+                    "!stack.getFailedCommitsList().contains(head)",
+                    "true"),
+            new PlantedBug(
+                    "a former leader's poll brings back an older commit",
+                    "latest commit deployed",
+                    "control/FollowTransitions",
+                    "stored.getRevision() != report.getRevision()",
+                    "false"),
+            new PlantedBug(
+                    "a webhook during a poll for a commit is lost",
+                    "latest commit deployed",
+                    "control/FollowTransitions",
+                    "PENDING_POLLS_MAX = 2",
+                    "PENDING_POLLS_MAX = 1"),
+            new PlantedBug(
                     "an order is abandoned when the CA's response is lost",
                     "one certificate per renewal",
                     "control/OrderBackoff",

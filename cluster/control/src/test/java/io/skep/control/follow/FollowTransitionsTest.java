@@ -1,0 +1,246 @@
+package io.skep.control.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Message;
+import io.skep.common.UpdatedImages;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.command.CommandAuthorizer;
+import io.skep.control.command.FollowedStackCommands;
+import io.skep.control.explain.FollowFindings;
+import io.skep.control.explain.StatusFinding;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.FollowReport;
+import io.skep.wire.FollowSettings;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.GitSource;
+import io.skep.wire.NotificationChannel;
+import io.skep.wire.ResourceRequirements;
+import io.skep.wire.Service;
+import io.skep.wire.UpdateFollowedStacks;
+import java.net.URL;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class FollowTransitionsTest {
+    private static final String URL = "https://git.test/shop";
+    private static final ApiCaller OPERATOR =
+            ApiCaller.newBuilder().setName("ci").build();
+
+    private ClusterState state = ClusterState.empty();
+
+    @BeforeEach
+    void followAsOperator() {
+        grant(Role.OPERATOR);
+        put(
+                Kind.NOTIFICATION_CHANNEL,
+                NotificationChannel.newBuilder().setId("phone").build());
+        assertThat(follow(_ -> {})).isEqualTo("created");
+    }
+
+    @Test
+    void comparesAndReplacesCredentials() {
+        assertThat(follow(_ -> {})).isEqualTo("unchanged");
+        assertThat(follow(settings -> settings.getSourceBuilder().setToken("a")))
+                .isEqualTo("updated");
+        assertThat(follow(settings -> settings.getSourceBuilder().setUrl(URL + "2")))
+                .isEqualTo("updated");
+        assertThat(stack().getSettings().getSource().getToken()).isEmpty();
+    }
+
+    @Test
+    void rejectsInvalidSettings() {
+        Map<String, Consumer<FollowSettings.Builder>> cases = Map.of(
+                "invalid path", settings -> settings.setPath("a/../../b"),
+                "invalid interval", settings -> settings.setIntervalSeconds(1),
+                "invalid branch", settings -> settings.getSourceBuilder().setBranch("release/*"),
+                "one line", settings -> settings.getSourceBuilder().setToken("a\nb"),
+                "needs a deploy key", settings -> settings.getSourceBuilder().setUrl("git@git.test:shop"),
+                "128 KiB", settings -> settings.setEnvFile("x".repeat(128 << 10)),
+                "file:// URLs require the admin role",
+                        settings -> settings.getSourceBuilder().setUrl("file:///shop"));
+        cases.forEach(
+                (message, change) -> assertThatThrownBy(() -> follow(change)).hasMessageContaining(message));
+    }
+
+    @Test
+    void reportsAFailureOnceAndRetriesOnlyOnRequest() {
+        deploy("a", "");
+        deploy("b", "invalid file");
+        assertThat(FollowedStacks.polled(stack(), "b", "")).isNull();
+        assertThat(stack().getAppliedCommit()).isEqualTo("a");
+        assertThat(FollowFindings.of(state, state))
+                .extracting(StatusFinding::message)
+                .containsExactly("failed to deploy commit b");
+
+        execute(
+                OPERATOR,
+                UpdateFollowedStacks.newBuilder()
+                        .setSync(UpdateFollowedStacks.Sync.newBuilder().setForce(true)));
+        poll("b");
+        report(FollowReport.newBuilder()
+                .setFinished(
+                        FollowReport.Finished.newBuilder().setError("restored").setNotified(true)));
+        assertThat(state.notificationChannels().values())
+                .extracting(NotificationChannel::getOutboxCount)
+                .containsExactly(1);
+        deploy("c", "");
+        assertThat(FollowFindings.of(state, state)).isEmpty();
+    }
+
+    @Test
+    void retriesAFetchWithoutClearingItsFinding() {
+        poll("a");
+        report(FollowReport.newBuilder().setFetchError("down"));
+        assertThat(FollowedStacks.due(stack())).isNull();
+        poll("a");
+        assertThat(FollowedStacks.due(stack())).isNotNull();
+        assertThat(FollowFindings.of(state, state))
+                .extracting(StatusFinding::message)
+                .containsExactly("failed to read repository " + URL);
+    }
+
+    @Test
+    void boundsTheHistory() {
+        for (int i = 0; i < 110; i++) {
+            deploy("commit" + i, "invalid file");
+        }
+        assertThat(stack().getDeploymentsList())
+                .hasSize(20)
+                .filteredOn(each -> !each.getLog().isEmpty())
+                .hasSize(5);
+        assertThat(stack().getFailedCommitsList()).hasSize(100);
+    }
+
+    @Test
+    void appliesTheCurrentPermissions() {
+        deploy("a", "private cause");
+        assertThatThrownBy(() -> execute(
+                        OPERATOR, UpdateFollowedStacks.newBuilder().setReport(FollowReport.getDefaultInstance())))
+                .hasMessageContaining("admin role");
+        assertThat(visible().toString()).contains("private cause", "private log", "private hook");
+        grant(Role.VIEWER);
+        assertThat(FollowStatus.of(state, stack()).phase()).isEqualTo(FollowStatus.Phase.SUSPENDED);
+        assertThat(visible().toString()).contains(URL).doesNotContain("private");
+        assertThatThrownBy(() ->
+                        execute(OPERATOR, UpdateFollowedStacks.newBuilder().setUnfollow(true)))
+                .hasMessageContaining("operator role on stack shop");
+        grant(Role.NONE);
+        assertThat(visible()).isEmpty();
+    }
+
+    @Test
+    void findsManualChangesButNotRestartsOrAutomaticUpdates() {
+        Service.Builder web = Service.newBuilder().setId("web");
+        web.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .setName("shop_web")
+                .putLabels(CallerPermissions.STACK_LABEL, "shop")
+                .putLabels(UpdatedImages.LABEL, "patch");
+        ContainerSpec.Builder container = web.getSpecBuilder()
+                .getTaskBuilder()
+                .getContainerBuilder()
+                .setImage("web:1.0.0")
+                .addEnv("B=1")
+                .addEnv("A=1");
+        put(Kind.SERVICE, web.build());
+        deploy("a", "");
+        container.setImage("web:1.0.1").setEnv(0, "A=1").setEnv(1, "B=1");
+        web.getSpecBuilder().getTaskBuilder().setForceUpdate(1).setResources(ResourceRequirements.getDefaultInstance());
+        put(Kind.SERVICE, web.build());
+        assertThat(StackDrift.of(state, stack())).isEmpty();
+
+        container.setImage("web:2.0.0").addEnv("C=1");
+        web.getSpecBuilder().getReplicatedBuilder().setReplicas(3);
+        put(Kind.SERVICE, web.build());
+        assertThat(StackDrift.of(state, stack()))
+                .containsExactly(
+                        "service shop_web: image web:1.0.0 -> web:2.0.0, replicas 0 -> 3, environment changed");
+        web.getSpecBuilder().getAnnotationsBuilder().setName("shop_api");
+        put(Kind.SERVICE, web.build());
+        assertThat(StackDrift.of(state, stack()))
+                .containsExactly("service shop_api: added", "service shop_web: removed");
+    }
+
+    private List<FollowedStack> visible() {
+        return List.copyOf(AuthorizedView.of(state, CallerPermissions.of(CallerPermissions.access(state), OPERATOR))
+                .followedStacks()
+                .values());
+    }
+
+    private void grant(Role role) {
+        Cluster.Builder cluster = Cluster.newBuilder().setId("cluster");
+        cluster.getAccessBuilder()
+                .setEnabled(true)
+                .addRulesBuilder()
+                .setSubject("ci")
+                .setRole(role)
+                .addStacks("shop");
+        put(Kind.CLUSTER, cluster.build());
+    }
+
+    private String follow(Consumer<FollowSettings.Builder> change) {
+        FollowSettings.Builder settings =
+                FollowSettings.newBuilder().setSource(GitSource.newBuilder().setUrl(URL));
+        change.accept(settings);
+        return execute(
+                OPERATOR,
+                UpdateFollowedStacks.newBuilder()
+                        .setFollow(UpdateFollowedStacks.Follow.newBuilder()
+                                .setSettings(settings)
+                                .setWebhookToken("private hook")));
+    }
+
+    private void deploy(String commit, String error) {
+        poll(commit);
+        report(FollowReport.newBuilder().setStarted("subject"));
+        report(FollowReport.newBuilder()
+                .setFinished(FollowReport.Finished.newBuilder().setError(error).setLog("private log")));
+    }
+
+    private void poll(String commit) {
+        report(Objects.requireNonNull(FollowedStacks.polled(stack(), commit, "")).toBuilder());
+    }
+
+    private void report(FollowReport.Builder report) {
+        execute(null, UpdateFollowedStacks.newBuilder().setReport(report.setRevision(stack().getRevision())));
+    }
+
+    private String execute(@Nullable ApiCaller caller, UpdateFollowedStacks.Builder change) {
+        Command.Builder command = Command.newBuilder().setUpdateFollowedStacks(change.setStack("shop"));
+        if (caller != null) {
+            command.setCaller(caller);
+        }
+        CommandAuthorizer.require(state, command.build());
+        Transaction transaction = new Transaction(state, Instant.EPOCH);
+        String result = FollowedStackCommands.execute(transaction, Instant.EPOCH, command.build())
+                .getId();
+        state = transaction.isEmpty() ? state : transaction.commit();
+        return result;
+    }
+
+    private <T extends Message> void put(Kind<T> kind, T object) {
+        Transaction transaction = new Transaction(state, Instant.EPOCH);
+        transaction.put(kind, object);
+        state = transaction.commit();
+    }
+
+    private FollowedStack stack() {
+        return FollowedStacks.require(state, "shop");
+    }
+}

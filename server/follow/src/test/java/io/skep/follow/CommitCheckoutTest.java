@@ -1,0 +1,202 @@
+package io.skep.follow;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.wire.GitSource;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs the real git against real HTTPS and ssh servers. */
+@Tag("privileged")
+class CommitCheckoutTest {
+    private static final String ADDRESS = "127.0.41.3";
+    private static final String HTTPS = "https://" + ADDRESS + ":9443/";
+    private static final CommitCheckout.Limits LIMITS = new CommitCheckout.Limits(1 << 20, 20, 2);
+
+    @TempDir
+    static Path served;
+
+    private static Process server;
+
+    @TempDir
+    Path scratch;
+
+    @BeforeAll
+    static void serve() throws IOException {
+        server = new ProcessBuilder(
+                        System.getProperty("skep.home") + "/bin/lib/git-server",
+                        served.toString(),
+                        ADDRESS,
+                        Path.of(System.getProperty("skep.newer.docker"))
+                                .resolveSibling("sshd")
+                                .toString())
+                .redirectError(served.resolve("log").toFile())
+                .start();
+        String status = server.inputReader(UTF_8).readLine();
+        assertThat(status).as(read("log")).isEqualTo("ready");
+    }
+
+    @AfterAll
+    static void stop() throws InterruptedException {
+        server.destroy();
+        server.waitFor();
+    }
+
+    @Test
+    void checksOutWithSubmodules() throws Exception {
+        commit("lib", "echo library >file");
+        commit("app", "echo app >'café 1'; chmod +x caf*; submodule vendor/lib ../lib");
+        // Keys as Windows saves them, and the host key without a name.
+        GitSource.Builder edited =
+                ssh("app").setSshKey(read("key").strip().replace("\n", "\r\n")).setSshKnownHosts(read("host.pub"));
+        for (GitSource.Builder source : List.of(https("app"), ssh("app").setBranch("main"), edited)) {
+            Path files = checkOut(source);
+            assertThat(files.resolve("vendor/lib/file")).hasContent("library");
+            assertThat(files).isDirectoryContaining(file -> Files.isRegularFile(file) && Files.isExecutable(file));
+            assertThat(files.resolve(".git")).doesNotExist();
+        }
+        assertThat(scratch.resolve("run time")).isEmptyDirectory();
+        assertRejected(
+                GitSource.newBuilder().setUrl("file://" + served.resolve("app")),
+                "submodule vendor/lib would read a manager's files");
+    }
+
+    @Test
+    void namesTheCauseOfAFailedPoll() throws Exception {
+        commit("private", "touch file");
+        assertUnreachable(https("private").clearToken(), "requires a login");
+        assertUnreachable(https("private").setToken("wrong"), "Authentication failed");
+        assertUnreachable(https("private").clearCaCertificate(), "certificate");
+        assertUnreachable(https("private").setBranch("other"), "no branch other");
+        assertUnreachable(ssh("private").setSshKnownHosts(read("key.pub")), "host key is not the stored one");
+        assertUnreachable(ssh("private").setSshKey(read("host")), "rejected the deploy key");
+    }
+
+    @Test
+    void confinesSubmodules() throws Exception {
+        commit("lib", "echo library >file");
+        Map<String, String> causes = Map.of(
+                "file://" + served.resolve("lib"),
+                "would read a manager's files",
+                served.resolve("lib").toString(),
+                "invalid repository URL",
+                ssh("lib").getUrl(),
+                "uses ssh");
+        for (Map.Entry<String, String> cause : causes.entrySet()) {
+            commit("confined", "submodule lib " + cause.getKey());
+            assertRejected(https("confined"), cause.getValue());
+        }
+        commit("many", "for name in a b c; do submodule $name ../lib; done");
+        assertRejected(https("many"), "exceeds the limit");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"download, head -c 2M /dev/urandom >file", "expanded, truncate -s 600K a b", "count, touch $(seq 21)"})
+    void limitsTheSize(String name, String script) throws Exception {
+        commit(name, script);
+        assertRejected(https(name), "exceeds the limit of 1 MiB, 20 files or 2 submodules");
+    }
+
+    @Test
+    void inheritsNoConfigurationOrEnvironment() throws Exception {
+        try (GitClient git = GitClient.open(https("app").build(), scratch, Duration.ofMinutes(2))) {
+            Path none = scratch.resolve("none");
+            assertThat(git.text(none, "config", "--list", "--show-origin", "--name-only")
+                            .lines())
+                    .isNotEmpty()
+                    .allMatch(line -> line.startsWith("file:" + scratch));
+            assertThat(git.text(none, "-c", "alias.variables=!env", "variables")
+                            .lines()
+                            .map(line -> line.replaceFirst("=.*", "")))
+                    .contains("HOME")
+                    .allMatch(name -> name.matches("GIT_.*|HOME|PATH|PWD"));
+        }
+    }
+
+    @Test
+    void limitsTheTime() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.ofLiteral(ADDRESS));
+                GitClient git = GitClient.open(
+                        GitSource.newBuilder()
+                                .setUrl("https://" + ADDRESS + ":" + silent.getLocalPort() + "/a")
+                                .build(),
+                        scratch,
+                        Duration.ofSeconds(1))) {
+            assertThatThrownBy(git::head).hasMessage("git timed out after 1s");
+        }
+    }
+
+    private void assertRejected(GitSource.Builder source, String cause) {
+        assertThatThrownBy(() -> checkOut(source))
+                .isInstanceOf(RejectedCommitException.class)
+                .hasMessageContaining(cause);
+    }
+
+    private void assertUnreachable(GitSource.Builder source, String cause) {
+        assertThatThrownBy(() -> checkOut(source))
+                .isExactlyInstanceOf(IOException.class)
+                .hasMessageContaining(cause);
+    }
+
+    private Path checkOut(GitSource.Builder source) throws IOException, InterruptedException {
+        try (GitClient git = GitClient.open(source.build(), scratch.resolve("run time"), Duration.ofMinutes(2))) {
+            CommitCheckout checkout =
+                    new CommitCheckout(git, ScratchDirectory.in(scratch).path(), LIMITS);
+            assertThat(checkout.checkOut(git.head())).isEqualTo("Change it");
+            return checkout.files();
+        }
+    }
+
+    private static GitSource.Builder https(String name) throws IOException {
+        return GitSource.newBuilder()
+                .setUrl(HTTPS + name)
+                .setToken(read("token").strip())
+                .setCaCertificate(read("ca.pem"));
+    }
+
+    private static GitSource.Builder ssh(String name) throws IOException {
+        return GitSource.newBuilder()
+                .setUrl("ssh://root@" + ADDRESS + ":9022" + served.resolve(name))
+                .setSshKey(read("key"))
+                .setSshKnownHosts(read("known_hosts"));
+    }
+
+    private static String read(String name) throws IOException {
+        return Files.readString(served.resolve(name));
+    }
+
+    private static void commit(String repository, String script) throws IOException, InterruptedException {
+        Process git = new ProcessBuilder("sh", "-ec", """
+                submodule() {
+                  mkdir -p $1
+                  git config -f .gitmodules submodule.$1.path $1
+                  git config -f .gitmodules submodule.$1.url $2
+                  git update-index --add --cacheinfo 160000,$(git -C ../lib rev-parse HEAD),$1
+                }
+                mkdir -p $0; cd $0; git init -qb main
+                eval "$1"
+                git add .
+                git -c user.name=test -c user.email=test@example.org commit -qm 'Change it' --allow-empty
+                """, repository, script)
+                .directory(served.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(git.getInputStream().readAllBytes(), UTF_8);
+        assertThat(git.waitFor()).as(output).isZero();
+    }
+}

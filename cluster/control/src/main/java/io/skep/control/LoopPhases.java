@@ -9,6 +9,7 @@ import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
+import io.skep.control.command.CommandHandler;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.orchestrator.GlobalOrchestrator;
@@ -29,6 +30,7 @@ import io.skep.control.scheduler.CompanionSupervisor;
 import io.skep.control.scheduler.ConstraintEnforcer;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.update.StackUpdateSupervisor;
 import io.skep.control.volume.BackupMountPinner;
 import io.skep.control.volume.StaleCopyReaper;
 import io.skep.control.volume.VolumeDrainer;
@@ -54,6 +56,8 @@ final class LoopPhases {
     private final Slots slots;
     private final RestartSupervisor restarts;
     private final Updater updater;
+    private final BindLocator binds;
+    private final VolumePinner pinner;
 
     LoopPhases(ClusterState state, Instant now, IdSource ids, NodeLiveness liveness, long slotsMax) {
         this.state = state;
@@ -64,6 +68,8 @@ final class LoopPhases {
         this.slots = new Slots(state, ids);
         this.restarts = new RestartSupervisor(state, slots);
         this.updater = new Updater(state, slots, restarts);
+        this.binds = new BindLocator(state, new TaskReplacer(slots));
+        this.pinner = new VolumePinner(state, ids);
     }
 
     List<Loop> allLoops() {
@@ -75,6 +81,7 @@ final class LoopPhases {
     /** Returns the loops that create, place, update and remove tasks. */
     List<Loop> taskLoops() {
         return Stream.of(
+                        safeUpdates(),
                         bookkeeping(),
                         relocation(),
                         failures(),
@@ -91,9 +98,19 @@ final class LoopPhases {
         return List.of(liveness, new DownWorkerReaper(state));
     }
 
+    /** Comes first, because it changes services as a command does. */
+    private List<Loop> safeUpdates() {
+        CommandHandler commands = new CommandHandler(ids, liveness, List::of);
+        return List.of(
+                new StackUpdateSupervisor(state, now, ids, slots, liveness, commands::handleForUpdate, survey -> {
+                    binds.surveyed(survey);
+                    pinner.surveyed(survey);
+                }));
+    }
+
     /** Precedes the loops that would apply a restart policy to a task that found a bind source missing. */
     private List<Loop> bookkeeping() {
-        return List.of(slots, new RemovedServiceCleaner(state), new BindLocator(state, new TaskReplacer(slots)));
+        return List.of(slots, new RemovedServiceCleaner(state), binds);
     }
 
     /** Precedes orchestration, which stops the tasks of a drained node unless they or their volumes are moving. */
@@ -142,7 +159,7 @@ final class LoopPhases {
     private List<Loop> preparation() {
         return List.of(
                 new BackupMountPinner(state, ids),
-                new VolumePinner(state, ids),
+                pinner,
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new AliasUpdater(state),
                 new Allocator(state));

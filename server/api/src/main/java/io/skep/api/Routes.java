@@ -47,6 +47,7 @@ import io.skep.api.swarm.SecretEndpoints;
 import io.skep.api.swarm.ServiceEndpoints;
 import io.skep.api.swarm.ServiceLogEndpoints;
 import io.skep.api.swarm.StackCheckEndpoints;
+import io.skep.api.swarm.StackUpdateEndpoints;
 import io.skep.api.swarm.SwarmEndpoints;
 import io.skep.api.swarm.TaskEndpoints;
 import io.skep.api.system.ConditionEndpoints;
@@ -222,6 +223,7 @@ public final class Routes {
         new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
         new JobEndpoints(clusterProvider).addTo(router);
         new StackCheckEndpoints(clusterProvider).addTo(router);
+        new StackUpdateEndpoints(clusterProvider, surveyor).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);

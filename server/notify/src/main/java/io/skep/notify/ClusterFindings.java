@@ -9,6 +9,7 @@ import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.FollowFindings;
 import io.skep.control.explain.ProxyStatus;
+import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
@@ -36,6 +37,7 @@ public final class ClusterFindings {
     public static List<StatusFinding> ofFeatures(
             ClusterState state, ClusterState visible, boolean administrator, Instant now) {
         List<StatusFinding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
+        findings.addAll(StackUpdateFindings.of(visible, now));
         findings.addAll(backups(state, visible, administrator, now));
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));

@@ -2,6 +2,8 @@ package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.SafeDeployer;
+import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
@@ -43,6 +45,11 @@ final class StackDeployCommand implements Callable<Integer> {
     @Option(names = "--no-rollback", description = "Leave a failed update as it is, to inspect it")
     private boolean noRollback;
 
+    @Option(
+            names = "--safe",
+            description = "Stop the stack, copy its volumes, and restore the data too if the update fails")
+    private boolean safe;
+
     @Mixin
     private StackWaitOptions wait = new StackWaitOptions();
 
@@ -52,6 +59,10 @@ final class StackDeployCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (safe && noRollback) {
+            throw new IOException(
+                    "--safe and --no-rollback exclude each other; a safe update keeps the failed data in a volume for inspection");
+        }
         try (StackApi api = cluster.connect(terminal)) {
             StackPlan plan = StackFindings.report(terminal.err(), diagnostics -> {
                 StackModel stack = files.convert(api, terminal.environment(), diagnostics);
@@ -63,7 +74,13 @@ final class StackDeployCommand implements Callable<Integer> {
             StackDeployer.Waiting waiting = new StackDeployer.Waiting(
                     detach, !noRollback, wait.timeout(), terminal.clock(), wait.progress(output));
             try {
-                new StackDeployer(api, output::print).deploy(plan, waiting);
+                if (safe) {
+                    new SafeDeployer(api, output::print).deploy(plan, "", "", waiting);
+                } else {
+                    new StackDeployer(api, output::print).deploy(plan, waiting);
+                }
+            } catch (SafeUpdateFailedException e) {
+                throw output.explain(e);
             } catch (DeployFailedException e) {
                 throw output.explain(e);
             }

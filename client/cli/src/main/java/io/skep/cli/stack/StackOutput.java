@@ -5,6 +5,7 @@ import static io.skep.cli.engine.JsonFields.printable;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.status.WhyCommand;
 import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackWaiter.Failure;
 import io.skep.dashboard.UserErrorText;
 import java.io.PrintWriter;
@@ -13,6 +14,17 @@ import java.io.PrintWriter;
 record StackOutput(CommandContext terminal) {
     void print(String line) {
         terminal.out().println(printable(UserErrorText.clean(line)));
+    }
+
+    SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
+        if (!failure.log().isEmpty()) {
+            PrintWriter err = terminal.err();
+            err.println();
+            err.println("Last log lines of service " + failure.failedService() + ":");
+            failure.log().forEach(line -> err.println("  " + line));
+            err.println();
+        }
+        return failure;
     }
 
     /** Lists the services that a dependency blocks, then explains each service that failed. */

@@ -4,7 +4,9 @@ import io.skep.cli.command.CommandContext;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.SafeDeployer;
 import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackRollback;
 import io.skep.compose.deploy.StackWaiter;
 import java.io.IOException;
@@ -19,9 +21,9 @@ import picocli.CommandLine.Option;
         name = "rollback",
         description = {
             "Return a stack's services, shipped files, secrets and configs to the previous deploy.",
-            "The data in volumes stays as it is."
+            "The data in volumes stays as it is, unless you pass --data. During a safe update, cancels that update."
         },
-        footer = "skep stack rollback shop",
+        footer = {"skep stack rollback shop", "skep stack rollback shop --data"},
         mixinStandardHelpOptions = true)
 final class StackRollbackCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -37,6 +39,16 @@ final class StackRollbackCommand implements Callable<Integer> {
     @Option(names = "--with-registry-auth", description = "Send the credentials from docker login to the nodes")
     private boolean withRegistryAuth;
 
+    @Option(
+            names = "--data",
+            description = "Return services and volumes to before the last safe update; later writes are set aside")
+    private boolean data;
+
+    @Option(
+            names = "--abandon",
+            description = "End a stuck safe update, and start the stack with its specs and data as they are")
+    private boolean abandon;
+
     @Mixin
     private StackWaitOptions wait = new StackWaitOptions();
 
@@ -46,10 +58,25 @@ final class StackRollbackCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (data && abandon) {
+            throw new IOException("--data and --abandon exclude each other; pass one of them");
+        }
         String stack = target.name(terminal);
         StackOutput output = new StackOutput(terminal);
         RegistryLogins logins = withRegistryAuth ? new DockerLogins(terminal.environment()) : RegistryLogins.NONE;
         try (StackApi api = target.connect()) {
+            SafeDeployer safe = new SafeDeployer(api, output::print);
+            StackDeployer.Waiting waiting =
+                    new StackDeployer.Waiting(detach, true, wait.timeout(), terminal.clock(), wait.progress(output));
+            if (data) {
+                safe.rollBackData(stack, waiting);
+                output.print(
+                        "Stack " + stack + (detach ? " is being rolled back" : " is rolled back") + ", with its data.");
+                return 0;
+            } else if (abandon || safe.isUpdating(stack)) {
+                output.print("Stack " + stack + ": " + safe.cancel(stack, abandon, waiting) + ".");
+                return 0;
+            }
             StackRollback.Result result = new StackRollback(api, stack, logins, output::print).undoLastDeployment();
             List<StackWaiter.Failure> failures = detach
                     ? List.of()

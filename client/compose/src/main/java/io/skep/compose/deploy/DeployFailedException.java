@@ -34,7 +34,7 @@ public final class DeployFailedException extends IOException {
     }
 
     /** Returns the message on one line, with the status and the last log line of each failed service. */
-    String withCauses() {
+    public String withCauses() {
         return getMessage()
                 + causes().stream()
                         .map(cause -> ". " + cause.service() + ": " + cause.status()

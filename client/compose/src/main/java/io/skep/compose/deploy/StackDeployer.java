@@ -89,20 +89,24 @@ public final class StackDeployer {
                     : record.isEmpty() ? "" : stays(plan.name(), "");
             throw new DeployFailedException("deploy", plan.name(), failures, outcome);
         }
-        // Update other stacks that share these secrets and configs only now that the new versions are known to work.
+        updateOtherStacks(plan, record);
+        if (!record.isEmpty()) {
+            records.finish();
+        }
+    }
+
+    /** Gives other stacks the new versions of shared secrets and configs, once these are known to work. */
+    void updateOtherStacks(StackPlan plan, RollbackRecord record) throws IOException {
         for (DataStep step : plan.data()) {
             StackModel.Data data = step.data();
             if (!data.external() && record.has(data.kind(), data.name())) {
                 DataPlanner.updateOtherServices(api, data.kind(), data.name(), DataPlanner.content(data), progress);
             }
         }
-        if (!record.isEmpty()) {
-            records.finish();
-        }
     }
 
     /** Stores and returns the rollback record, which covers this plan and any unfinished deployment before it. */
-    private RollbackRecord record(
+    RollbackRecord record(
             StackPlan plan, DeployStages stages, Map<String, DeployedService> before, RollbackRecords records)
             throws IOException {
         if (before.isEmpty()) {
@@ -151,16 +155,7 @@ public final class StackDeployer {
                 removals.remove(removal);
             }
         }
-        for (NetworkStep step : plan.networks()) {
-            run(step.change(), () -> api.post("/networks/create", step.network().spec()));
-        }
-        for (DataStep step : plan.data()) {
-            dataIds.put(step.data().kind() + " " + step.data().name(), step.id());
-            run(step.change(), () -> store(step));
-            if (step.adopt()) {
-                DataPlanner.rotate(api, step.data(), false);
-            }
-        }
+        storeObjects(plan);
         StackWaiter waiter = new StackWaiter(api, plan.name(), waiting.clock(), waiting.timeout(), waiting.status());
         for (List<ServiceStep> stage : stages.early()) {
             submit(stage, plan, waiter);
@@ -306,9 +301,27 @@ public final class StackDeployer {
         dataIds.put(data.kind() + " " + data.name(), id);
     }
 
+    /** Creates the networks, secrets and configs that the services refer to. */
+    void storeObjects(StackPlan plan) throws IOException {
+        for (NetworkStep step : plan.networks()) {
+            run(step.change(), () -> api.post("/networks/create", step.network().spec()));
+        }
+        for (DataStep step : plan.data()) {
+            dataIds.put(step.data().kind() + " " + step.data().name(), step.id());
+            run(step.change(), () -> store(step));
+            if (step.adopt()) {
+                DataPlanner.rotate(api, step.data(), false);
+            }
+        }
+    }
+
+    /** Returns a service's spec with the IDs from {@link #storeObjects}. */
+    Map<String, Object> spec(ServiceStep step) {
+        return SpecEdits.withIds(step.spec(), (kind, name) -> dataIds.getOrDefault(kind + " " + name, ""));
+    }
+
     private void submit(ServiceStep step) throws IOException {
-        Map<String, Object> spec =
-                SpecEdits.withIds(step.spec(), (kind, name) -> dataIds.getOrDefault(kind + " " + name, ""));
+        Map<String, Object> spec = spec(step);
         JsonView response = step.id().isEmpty()
                 ? api.send(ApiRequest.post("/services/create", spec).withRegistryAuth(step.registryAuth()))
                 : api.update("/services/" + step.id(), spec, step.registryAuth());

@@ -182,7 +182,7 @@ public final class StackWaiter {
                     keepingFailedUpdates.contains(name),
                     explain && !watch.isSelfExplanatory() ? why(name) : JsonView.EMPTY,
                     task.text("ID"),
-                    explain && DeployedService.state(task).matches("failed|complete") ? log(task) : List.of()));
+                    explain && DeployedService.state(task).matches("failed|complete") ? log(api, task) : List.of()));
         }
         return failures;
     }
@@ -195,7 +195,8 @@ public final class StackWaiter {
         }
     }
 
-    private List<String> log(JsonView task) {
+    /** Returns the last lines of a task's log. */
+    static List<String> log(StackApi api, JsonView task) {
         try {
             byte[] stream = api.download(
                     ApiRequest.get("/tasks/" + task.text("ID") + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES)

@@ -23,6 +23,7 @@ import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.VolumeRecord;
@@ -118,6 +119,7 @@ public final class AuthorizedView implements ClusterState.View {
                     case Secret secret -> shown(secret);
                     case Config config -> shown(config);
                     case FollowedStack stack -> FollowPolicy.shown(rights, stack);
+                    case StackUpdate update -> StackUpdatePolicy.shown(whole, rights, update);
                     case RegistryImage image ->
                         rights.roleForRepository(RegistryNames.repository(image.getId()))
                                                 .getNumber()

@@ -96,6 +96,9 @@ public final class CommandPolicy {
                         Kind.CONFIG,
                         command.getRemoveConfig().getConfigId(),
                         config -> config.getSpec().getAnnotations());
+            case CHANGE_STACK_UPDATE ->
+                StackUpdatePolicy.denial(
+                        state, rights, command.getChangeStackUpdate().getStack());
             case ROTATE_DATA -> rotate(command.getRotateData());
             case UPDATE_FOLLOWED_STACKS -> {
                 String reason = FollowPolicy.denial(rights, command.getUpdateFollowedStacks());

@@ -1,6 +1,7 @@
 package io.skep.control.cluster;
 
 import io.skep.control.model.Loop;
+import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -110,9 +111,12 @@ public final class RegistryExpiry implements Loop {
                 .isAfter(now.minus(age));
     }
 
-    /** Returns the tags and digests that services and tasks name. */
+    /** Returns the tags and digests that services, tasks and safe updates name. */
     private static Set<String> used(ClusterState state) {
         Set<String> used = new HashSet<>();
+        state.stackUpdates().values().stream()
+                .flatMap(StackUpdates::specs)
+                .forEach(spec -> addNames(spec.getTask().getContainer().getImage(), used));
         state.services().values().forEach(service -> {
             addNames(service.getSpec().getTask().getContainer().getImage(), used);
             addNames(service.getPreviousSpec().getTask().getContainer().getImage(), used);

@@ -9,6 +9,8 @@ import io.skep.control.model.IdSource;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.update.StackLock;
+import io.skep.control.update.StackUpdateCommands;
 import io.skep.control.volume.MoveCommands;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.store.Consensus.Member;
@@ -35,6 +37,7 @@ public final class CommandHandler {
     private final VolumeCommands volumes;
     private final MoveCommands moves;
     private final BackupCommands backups;
+    private final StackUpdateCommands stackUpdates;
     private final TaskStatusCommands reports = new TaskStatusCommands();
 
     public CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
@@ -49,6 +52,7 @@ public final class CommandHandler {
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
         backups = new BackupCommands(ids);
+        stackUpdates = new StackUpdateCommands(ids, this::handleForUpdate);
         moves = new MoveCommands(ids, NodeFit::rejection);
     }
 
@@ -60,10 +64,17 @@ public final class CommandHandler {
      */
     public CommandResult handle(Transaction transaction, Instant now, Command command) {
         CommandAuthorizer.require(transaction.state(), command);
+        StackLock.check(transaction.state(), command);
         int level = FeatureGate.admit(transaction.state(), members, command);
         CommandResult result = dispatch(transaction, now, command);
         FeatureGate.record(transaction, level);
         return result;
+    }
+
+    /** Executes a service command of a safe update, which holds its stack's lock and has passed the feature gate. */
+    public void handleForUpdate(Transaction transaction, Instant now, Command command) {
+        CommandAuthorizer.require(transaction.state(), command);
+        var _ = dispatch(transaction, now, command);
     }
 
     private CommandResult dispatch(Transaction transaction, Instant now, Command command) {
@@ -109,7 +120,7 @@ public final class CommandHandler {
             case UPDATE_DASHBOARD_LOGINS ->
                 DashboardLoginCommands.update(transaction, now, command.getUpdateDashboardLogins());
             case UPDATE_NOTIFICATIONS -> NotificationCommands.execute(transaction, now, command);
-            case CHANGE_STACK_UPDATE -> StackUpdateCommands.execute(transaction, now, command);
+            case CHANGE_STACK_UPDATE -> stackUpdates.execute(transaction, now, command);
             case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command);
             case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
             case KIND_NOT_SET ->

@@ -29,6 +29,7 @@ final class LabelSpelling {
                     Stream.of(
                             MoveLabels.DRAIN_TIMEOUT,
                             MoveLabels.REBALANCE,
+                            PREFIX + "safe-update",
                             PREFIX + "depends-on",
                             PREFIX + "schedule",
                             SCHEDULE + "timezone",

@@ -15,6 +15,7 @@ import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.rotation.VersionRules;
+import io.skep.control.update.UpdateMode;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
@@ -183,6 +184,7 @@ final class ServiceCommands {
         Service current = state.services().get(serviceId);
         LabelSpelling.check(spec, current);
         MoveLabels.check(spec);
+        UpdateMode.check(spec);
         VersionRules.requireCurrent(
                 state, spec, current == null ? ServiceSpec.getDefaultInstance() : current.getSpec());
         ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));

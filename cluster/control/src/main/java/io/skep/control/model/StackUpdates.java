@@ -4,10 +4,13 @@ import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Annotations;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Queries about safe updates. A service without a stack counts as a stack of its own, named "service:NAME". */
@@ -71,6 +74,20 @@ public final class StackUpdates {
     public static boolean defersRuns(ClusterState state, Service job) {
         StackUpdate update = active(state, job);
         return update != null && update.getProtectsData();
+    }
+
+    /** Returns whether a finished update still has the copies of all its volumes. */
+    public static boolean hasCopies(StackUpdate update) {
+        return update.hasFinishedAt()
+                && update.getNodesCount() > 0
+                && update.getNodesList().stream().allMatch(work -> work.getCopy() == Copy.COMPLETE);
+    }
+
+    /** Returns the specs that an update may yet apply or restore. */
+    public static Stream<ServiceSpec> specs(StackUpdate update) {
+        return Stream.concat(
+                update.getRequest().getServicesList().stream(),
+                update.getPreviousList().stream().map(Service::getSpec));
     }
 
     /** Returns the services of a stack, by name. Reads all services. */

@@ -8,6 +8,7 @@ import io.skep.control.job.JobSchedule;
 import io.skep.control.job.RunProgress;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -15,6 +16,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.JobRun;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,6 +65,11 @@ public final class ScheduleSupervisor implements Loop {
         if (service != null && (service.object().hasSchedule() || scheduled.contains(service.id()))) {
             toCheck.add(service.id());
         }
+        if (event.after() instanceof StackUpdate update && update.hasFinishedAt()) {
+            StackUpdates.services(state, update.getStack()).stream()
+                    .filter(Service::hasSchedule)
+                    .forEach(job -> toCheck.add(job.getId()));
+        }
         Event<Task> task = event.as(Kind.TASK);
         if (task != null
                 && scheduled.contains(task.object().getServiceId())
@@ -99,14 +106,17 @@ public final class ScheduleSupervisor implements Loop {
                 enforceTimeout(changed, run, schedule.timeout(), now);
             }
         }
+        boolean deferred = StackUpdates.defersRuns(transaction.state(), job);
         if (JobSchedule.isSuspended(job)) {
             // Without handled times, the times that pass meanwhile do not count as missed when it resumes.
             changed.getScheduleBuilder().clearHandled().clearQueued();
             scheduled.put(job.getId(), schedule.cron().next(wallClock));
+        } else if (deferred) {
+            scheduled.put(job.getId(), schedule.cron().next(wallClock));
         } else {
             scheduled.put(job.getId(), fireIfDue(transaction.state(), now, changed, schedule));
         }
-        if (changed.getSchedule().hasQueued() && JobRuns.inProgress(changed.getSchedule()) == null) {
+        if (!deferred && changed.getSchedule().hasQueued() && JobRuns.inProgress(changed.getSchedule()) == null) {
             JobRuns.start(changed, changed.getSchedule().getQueued(), now);
             changed.getScheduleBuilder().clearQueued();
         }

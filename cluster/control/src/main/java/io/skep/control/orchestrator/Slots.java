@@ -3,6 +3,7 @@ package io.skep.control.orchestrator;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -153,7 +154,7 @@ public final class Slots implements Loop {
         if (TaskStates.isJob(service)) {
             task.setJobIteration(service.getJobStatus().getJobIteration());
         }
-        if (service.getOrdered()) {
+        if (service.getOrdered() || StackUpdates.holdsTasks(transaction.state(), service)) {
             task.setHeld(true);
         }
         Driver logDriver = logDriver(transaction.state(), service);

@@ -6,6 +6,7 @@ import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -28,7 +29,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the scheduler from assigning tasks whose dependencies are not met.
+ * Keeps the scheduler from assigning tasks whose dependencies are not met, or whose stack a safe update has stopped.
  *
  * <p>Tasks of a service with dependencies are created {@code held}, and the scheduler ignores them until this loop
  * releases them. A replacement stays held through its restart delay, so that the dependencies are checked when it
@@ -59,11 +60,14 @@ public final class StartOrder implements Loop {
 
     private final SequencedSet<String> toCheck = new LinkedHashSet<>();
     private final Deadlines rechecks = new Deadlines();
-    private boolean nodesChanged;
+    private boolean checkAll;
 
     public StartOrder(ClusterState state, NodeLiveness liveness) {
         this.liveness = liveness;
         state.services().values().stream().filter(Service::getOrdered).forEach(service -> toCheck.add(service.getId()));
+        if (state.stackUpdates().size() > 0) {
+            state.tasks().values().stream().filter(Task::getHeld).forEach(task -> toCheck.add(task.getServiceId()));
+        }
     }
 
     @Override
@@ -81,7 +85,7 @@ public final class StartOrder implements Loop {
             }
             checkDependents(DisplayFormat.serviceName(service));
         } else {
-            nodesChanged |= event.kind() == Kind.NODE;
+            checkAll |= event.kind() == Kind.NODE || event.kind() == Kind.STACK_UPDATE;
         }
     }
 
@@ -94,8 +98,8 @@ public final class StartOrder implements Loop {
     @Override
     public void act(Transaction transaction, Instant now) {
         rechecks.takeDue(now, toCheck);
-        if (nodesChanged) {
-            nodesChanged = false;
+        if (checkAll) {
+            checkAll = false;
             toCheck.addAll(waiting.keySet());
         }
         while (!toCheck.isEmpty() && !transaction.isFull()) {
@@ -135,7 +139,9 @@ public final class StartOrder implements Loop {
             }
             return current;
         });
-        String reason = reasonToWait(service, dependencies.obstacle(service), now);
+        String reason = StackUpdates.holdsTasks(state, service)
+                ? "waiting for a safe update to copy or restore the data"
+                : reasonToWait(service, dependencies.obstacle(service), now);
         waiting.put(service.getId(), dependencies.consulted());
         for (String consulted : dependencies.consulted()) {
             dependents.computeIfAbsent(consulted, _ -> new LinkedHashSet<>()).add(service.getId());

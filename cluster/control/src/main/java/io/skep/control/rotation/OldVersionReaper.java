@@ -2,6 +2,7 @@ package io.skep.control.rotation;
 
 import io.skep.common.StackRecords;
 import io.skep.control.model.Loop;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -10,6 +11,7 @@ import io.skep.store.Transaction;
 import io.skep.wire.Annotations;
 import io.skep.wire.Config;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import java.time.Instant;
 import java.util.HashMap;
@@ -21,8 +23,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes a superseded version of a secret or config when no service spec, previous spec, live task, running rotation
- * or rollback record of its stack needs it. The current version is never removed.
+ * Removes a superseded version of a secret or config when no service spec, previous spec, live task, running rotation,
+ * safe update or rollback record of its stack needs it. The current version is never removed.
  *
  * <p>For each old version it caches one object that needs it, and searches again only when that object releases it.
  */
@@ -89,6 +91,11 @@ public final class OldVersionReaper implements Loop {
         for (Task task : state.tasks().values()) {
             if (isLive(task) && version.isUsedBy(task.getSpec())) {
                 return task.getId();
+            }
+        }
+        for (StackUpdate update : state.stackUpdates().values()) {
+            if (StackUpdates.specs(update).anyMatch(spec -> version.isUsedBy(spec.getTask()))) {
+                return update.getId();
             }
         }
         for (Config config : state.configs().values()) {

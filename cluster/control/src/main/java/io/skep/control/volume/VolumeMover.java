@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The nodes' reports cause the other transitions; see {@link Move}. A node takes part in at most
- * {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait.
+ * {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait. A move also waits for a safe update.
  */
 public final class VolumeMover implements Loop {
     /** How long a move waits for a node that is down. It covers a reboot. */
@@ -149,6 +149,7 @@ public final class VolumeMover implements Loop {
     private void startAttempt(
             ClusterState cluster, Move move, VolumeMove state, Instant now, Map<String, Integer> running) {
         if (isDue(ProtoTimes.instant(state.getSince()).plusSeconds(state.getAttempt()), now)
+                && Move.records(cluster, state).stream().noneMatch(VolumeRecords::isReserved)
                 && running.getOrDefault(state.getSourceId(), 0) < MOVES_PER_NODE_MAX
                 && running.getOrDefault(state.getTargetId(), 0) < MOVES_PER_NODE_MAX) {
             List<String> relays = relays(cluster, state);

@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +31,12 @@ public final class VolumeOperations {
 
     private VolumeOperations() {}
 
-    /** Returns the operations of a node, in a stable order. Reads all volume records. */
+    /** Returns the operations of a node, in a stable order. Reads all volume records and safe updates. */
     public static List<VolumeOperation> ofNode(ClusterState state, String nodeId) {
-        return state.volumes().values().stream()
-                .flatMap(volume -> of(state, volume).stream())
+        return Stream.concat(
+                        state.volumes().values().stream().flatMap(volume -> of(state, volume).stream()),
+                        state.stackUpdates().values().stream()
+                                .flatMap(update -> UpdateOperations.of(state, update).stream()))
                 .filter(operation -> operation.getNodeId().equals(nodeId))
                 .sorted(Comparator.comparing(VolumeOperation::getId))
                 .toList();
@@ -121,11 +124,6 @@ public final class VolumeOperations {
     /** Applies a node's report. The result has the operation's ID, or none if the operation was not current. */
     public static CommandResult report(Transaction transaction, Instant now, VolumeReport received) {
         ClusterState state = transaction.state();
-        VolumeRecord volume = state.volumes().get(received.getVolume());
-        VolumeOperation operation = find(state, received.getNodeId(), received.getVolume(), received.getOperationId());
-        if (volume == null || operation == null) {
-            return CommandResults.ofId("");
-        }
         String error = received.getError();
         VolumeReport report = received.toBuilder()
                 .setError(ControlCharacters.escape(error.codePoints()
@@ -133,11 +131,21 @@ public final class VolumeOperations {
                         .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                         .toString()))
                 .build();
+        if (!report.getStack().isEmpty()) {
+            return CommandResults.ofId(
+                    UpdateOperations.report(transaction, now, report) ? report.getOperationId() : "");
+        }
+        VolumeRecord volume = state.volumes().get(received.getVolume());
+        VolumeOperation operation = find(state, received.getNodeId(), received.getVolume(), received.getOperationId());
+        if (volume == null || operation == null) {
+            return CommandResults.ofId("");
+        }
         switch (operation.getKindCase()) {
             case SEND, RECEIVE -> new Move(transaction, now, volume.getMove()).report(report);
             case JOB -> VolumeJobs.report(transaction, now, volume, report);
             case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
-            case KIND_NOT_SET -> throw new IllegalStateException("operation " + operation.getId() + " has no kind");
+            default ->
+                throw new IllegalStateException("operation " + operation.getId() + " is not derived from a volume");
         }
         return CommandResults.ofId(operation.getId());
     }

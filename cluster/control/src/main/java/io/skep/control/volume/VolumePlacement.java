@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.ShellWords;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
@@ -120,6 +121,10 @@ public final class VolumePlacement {
 
     private @Nullable VolumeObstacle obstacle(VolumeRecord volume) {
         String name = volume.getName();
+        if (VolumeRecords.isReserved(volume)
+                && !volume.getUpdatingStack().equals(StackUpdates.stackOf(task.getServiceAnnotations()))) {
+            return new VolumeObstacle("volume " + name + " is held: another stack is being updated with it");
+        }
         if (volume.hasHold()) {
             return new VolumeObstacle(
                     "volume " + name + " is held: " + volume.getHold().getReason());

@@ -4,6 +4,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -92,6 +93,11 @@ public final class VolumeRecords {
                 .build();
     }
 
+    /** Returns whether a safe update may be copying or restoring a volume. */
+    public static boolean isReserved(VolumeRecord volume) {
+        return !volume.getUpdatingStack().isEmpty();
+    }
+
     public static boolean isMoving(VolumeRecord volume) {
         return volume.hasMove() && volume.getMove().getPhaseValue() < VolumeMove.Phase.COMPLETED_VALUE;
     }
@@ -118,7 +124,7 @@ public final class VolumeRecords {
         return null;
     }
 
-    static VolumeClaim newClaim(VolumeRecord volume, List<NamedMount> mounts) {
+    public static VolumeClaim newClaim(VolumeRecord volume, List<NamedMount> mounts) {
         return VolumeClaim.newBuilder()
                 .setName(volume.getName())
                 .setUid(volume.getUid())
@@ -195,11 +201,17 @@ public final class VolumeRecords {
     }
 
     /**
-     * Checks that no move, backup or restore holds a volume.
+     * Checks that no move, backup, restore or safe update holds a volume.
      *
      * @throws CommandException with the reason of the hold
      */
     public static void requireNotHeld(VolumeRecord volume) {
+        if (isReserved(volume)) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + volume.getName() + " is part of a safe update of "
+                            + StackUpdates.title(volume.getUpdatingStack()) + "; try again afterwards");
+        }
         if (isMoving(volume)) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,

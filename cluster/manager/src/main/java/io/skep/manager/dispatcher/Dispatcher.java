@@ -5,6 +5,7 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.IdSource;
+import io.skep.control.volume.UpdateOperations;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
@@ -16,6 +17,7 @@ import io.skep.store.Store;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
@@ -430,6 +432,14 @@ public final class Dispatcher implements AutoCloseable {
                 if (renamesManager(node.before(), node.after())) {
                     managersChanged();
                 }
+                continue;
+            }
+            Event<StackUpdate> update = event.as(Kind.STACK_UPDATE);
+            if (update != null) {
+                UpdateOperations.affectedNodes(update)
+                        .map(byNode::get)
+                        .filter(Objects::nonNull)
+                        .forEach(entry -> entry.session.markChanged());
                 continue;
             }
             Event<VolumeRecord> volume = event.as(Kind.VOLUME);

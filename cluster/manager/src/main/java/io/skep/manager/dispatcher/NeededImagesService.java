@@ -1,6 +1,7 @@
 package io.skep.manager.dispatcher;
 
 import io.grpc.stub.StreamObserver;
+import io.skep.control.model.StackUpdates;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.wire.ListNeededImagesRequest;
@@ -22,8 +23,11 @@ public final class NeededImagesService extends NeededImagesGrpc.NeededImagesImpl
                 router.read(),
                 response,
                 state -> ListNeededImagesResponse.newBuilder()
-                        .addAllImages(state.services().values().stream()
-                                .flatMap(service -> Stream.of(service.getSpec(), service.getPreviousSpec()))
+                        .addAllImages(Stream.concat(
+                                        state.services().values().stream()
+                                                .flatMap(service ->
+                                                        Stream.of(service.getSpec(), service.getPreviousSpec())),
+                                        state.stackUpdates().values().stream().flatMap(StackUpdates::specs))
                                 .map(spec -> spec.getTask().getContainer().getImage())
                                 .filter(image -> !image.isEmpty())
                                 .distinct()

@@ -7,6 +7,7 @@ import io.skep.wire.Config;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
@@ -32,13 +33,23 @@ public record StackFileTree(String stack, String digest) {
         return trees;
     }
 
-    /** Returns the trees of the services, of their previous specs and of the stacks' rollback records. */
+    /**
+     * Returns the trees of the services, of their previous specs, of safe updates and of the stacks' rollback records.
+     */
     public static Set<StackFileTree> ofSpecs(ClusterState state) {
         Set<StackFileTree> trees = new TreeSet<>(ORDER);
         for (Service service : state.services().values()) {
             for (ServiceSpec spec : List.of(service.getSpec(), service.getPreviousSpec())) {
                 addMounted(trees, spec.getAnnotations(), spec.getTask());
             }
+        }
+        for (StackUpdate update : state.stackUpdates().values()) {
+            update.getRequest()
+                    .getServicesList()
+                    .forEach(spec -> addMounted(trees, spec.getAnnotations(), spec.getTask()));
+            update.getPreviousList().stream()
+                    .map(Service::getSpec)
+                    .forEach(spec -> addMounted(trees, spec.getAnnotations(), spec.getTask()));
         }
         for (Config config : state.configs().values()) {
             Annotations annotations = config.getSpec().getAnnotations();

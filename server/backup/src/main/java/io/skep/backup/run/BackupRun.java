@@ -7,6 +7,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
@@ -123,7 +124,7 @@ public final class BackupRun {
             await(
                     state -> jobs.entrySet().stream()
                                     .anyMatch(job -> BackupRunner.hasEnded(state, job.getKey(), job.getValue()))
-                            || deferred.stream().anyMatch(name -> !sharesDump(state, name)),
+                            || deferred.stream().anyMatch(name -> !mustWait(state, name)),
                     limit.minusNanos(System.nanoTime() - start));
             startVolumes();
         }
@@ -148,11 +149,17 @@ public final class BackupRun {
     private void startVolumes() throws InterruptedException {
         for (String name : List.copyOf(waiting)) {
             requireNotCancelled();
-            if (!sharesDump(cluster.localState(), name)) {
+            if (!mustWait(cluster.localState(), name)) {
                 waiting.remove(name);
                 start(name);
             }
         }
+    }
+
+    /** During a safe update, a volume may have data that is about to be rolled back. */
+    private static boolean mustWait(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        return (volume != null && VolumeRecords.isReserved(volume)) || sharesDump(state, name);
     }
 
     /** A second dump would overwrite the files of one that is being written or saved. */

@@ -3,6 +3,7 @@ package io.skep.backup.state;
 import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.update.UpdateRecords;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -60,6 +61,7 @@ public final class RestoredCluster {
                 .volumes()
                 .values()
                 .forEach(volume -> transaction.put(Kind.VOLUME, RestoredVolumes.restore(volume, lost)));
+        UpdateRecords.abandonAll(transaction, now);
         Cluster.Builder cluster = backup.cluster().toBuilder().setReconnectUntil(Times.of(now.plus(workerTimeout)));
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));

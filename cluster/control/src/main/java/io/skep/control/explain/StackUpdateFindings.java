@@ -1,0 +1,78 @@
+package io.skep.control.explain;
+
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.update.UpdateText;
+import io.skep.store.ClusterState;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Reports the safe updates that are in progress or stuck, and those that failed recently. */
+public final class StackUpdateFindings {
+    private static final Duration RESTORE_EXPECTED_MAX = Duration.ofMinutes(5);
+    private static final Duration FAILURE_SHOWN_FOR = Duration.ofDays(1);
+
+    private StackUpdateFindings() {}
+
+    public static List<StatusFinding> of(ClusterState state, Instant now) {
+        Map<String, StackUpdate> latest = new TreeMap<>();
+        for (StackUpdate update : state.stackUpdates().values()) {
+            latest.merge(
+                    update.getStack(), update, BinaryOperator.maxBy(Comparator.comparingLong(StackUpdate::getNumber)));
+        }
+        return latest.values().stream()
+                .map(update -> of(state, update, now))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    private static @Nullable StatusFinding of(ClusterState state, StackUpdate update, Instant now) {
+        Instant since = ProtoTimes.instant(update.getSince());
+        String status = UpdateText.status(update);
+        if (update.hasFinishedAt()) {
+            boolean shown = update.getPhase() != Phase.SUCCEEDED
+                    && !update.getCancelled()
+                    && since.plus(FAILURE_SHOWN_FOR).isAfter(now)
+                    && !StackUpdates.services(state, update.getStack()).isEmpty();
+            return shown
+                    ? finding(state, update, StatusFinding.Severity.NOTICE, status, UpdateText.fix(state, update))
+                            .silent()
+                    : null;
+        }
+        boolean restoring = update.getPhase() == Phase.REVERTING || update.getPhase() == Phase.RESTORING;
+        if (restoring
+                && (since.plus(RESTORE_EXPECTED_MAX).isBefore(now)
+                        || !UpdateText.nodeProblems(state, update).isEmpty())) {
+            return finding(
+                            state,
+                            update,
+                            StatusFinding.Severity.CRITICAL,
+                            "the stack is stopped until its data can be restored",
+                            "repair the node, or give up the restore and start the stack as it is\n"
+                                    + UpdateText.rollbackCommand(update) + " --abandon")
+                    .withKey("restore");
+        }
+        return finding(state, update, StatusFinding.Severity.NOTICE, UpdateText.subject(update) + " is " + status, "")
+                .silent();
+    }
+
+    private static StatusFinding finding(
+            ClusterState state, StackUpdate update, StatusFinding.Severity severity, String message, String fix) {
+        return new StatusFinding(
+                severity,
+                StatusFinding.Category.STACK,
+                StatusFinding.Subject.stack(update.getStack()),
+                message,
+                UpdateText.details(state, update),
+                StatusFinding.hints(fix));
+    }
+}

@@ -1,0 +1,212 @@
+package io.skep.control.update;
+
+import com.google.protobuf.Message;
+import io.skep.control.access.CommandPolicy;
+import io.skep.control.job.JobRuns;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.JobStatus;
+import io.skep.wire.RemoveServiceRequest;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.UpdateServiceRequest;
+import io.skep.wire.UpdateStatus;
+import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.Version;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Applies and restores the service specs of an update. */
+final class StackSpecs {
+    private final IdSource ids;
+    private final UnlockedCommands commands;
+
+    StackSpecs(IdSource ids, UnlockedCommands commands) {
+        this.ids = ids;
+        this.commands = commands;
+    }
+
+    /**
+     * Returns the state with the specs that an update aims at.
+     *
+     * @throws CommandException if one is invalid, or the caller may not deploy it
+     */
+    ClusterState preview(ClusterState state, Instant now, StackUpdate update) {
+        Transaction scratch = new Transaction(state, now);
+        if (update.getUndoes().isEmpty()) {
+            execute(scratch, now, update, update.getServicesList());
+        } else {
+            update.getPreviousList().forEach(service -> requireRestorable(state, update, service.getSpec()));
+            restore(scratch, now, update);
+            validateRestored(new Transaction(scratch.state(), now), now, update);
+        }
+        return scratch.state();
+    }
+
+    /** Makes the requested changes to the named services, as the caller. Changes nothing if it throws. */
+    void apply(Transaction transaction, Instant now, StackUpdate update, List<String> names) {
+        Transaction scratch = new Transaction(transaction.state(), now);
+        execute(scratch, now, update, names);
+        scratch.events().forEach(event -> copy(event, transaction));
+    }
+
+    private static <T extends Message> void copy(Event<T> event, Transaction transaction) {
+        T after = event.after();
+        Service current = transaction.state().services().get(event.id());
+        if (after == null) {
+            transaction.remove(event.kind(), event.id());
+        } else if (after instanceof Service service && current != null && current.hasEndpoint()) {
+            transaction.put(
+                    Kind.SERVICE,
+                    service.toBuilder().setEndpoint(current.getEndpoint()).build());
+        } else {
+            transaction.put(event.kind(), after);
+        }
+    }
+
+    private void execute(Transaction scratch, Instant now, StackUpdate update, List<String> names) {
+        for (String name : update.getRequest().getRemoveServicesList()) {
+            Service service = own(scratch.state(), update, name);
+            if (service != null && names.contains(name)) {
+                commands.execute(
+                        scratch,
+                        now,
+                        asCaller(update)
+                                .setRemoveService(
+                                        RemoveServiceRequest.newBuilder().setServiceId(service.getId()))
+                                .build());
+            }
+        }
+        for (ServiceSpec spec : update.getRequest().getServicesList()) {
+            String name = spec.getAnnotations().getName();
+            if (names.contains(name)) {
+                commands.execute(scratch, now, deployment(scratch.state(), update, spec));
+                releasePorts(
+                        scratch,
+                        Objects.requireNonNull(scratch.state().services().byName(name)));
+            }
+        }
+    }
+
+    /** Anticipates the allocator, so that a later service can take a port that this one gives up. */
+    private static void releasePorts(Transaction scratch, Service service) {
+        if (service.hasEndpoint()
+                && !service.getSpec().getEndpoint().equals(service.getEndpoint().getSpec())) {
+            scratch.put(Kind.SERVICE, service.toBuilder().clearEndpoint().build());
+        }
+    }
+
+    private static @Nullable Service own(ClusterState state, StackUpdate update, String name) {
+        Service service = state.services().byName(name);
+        return service != null && StackUpdates.stackOf(service).equals(update.getStack()) ? service : null;
+    }
+
+    private static Command.Builder asCaller(StackUpdate update) {
+        return update.hasCaller() ? Command.newBuilder().setCaller(update.getCaller()) : Command.newBuilder();
+    }
+
+    private static Command deployment(ClusterState state, StackUpdate update, ServiceSpec spec) {
+        Service current = own(state, update, spec.getAnnotations().getName());
+        return current == null
+                ? asCaller(update)
+                        .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec))
+                        .build()
+                : asCaller(update)
+                        .setUpdateService(updateOf(current).setSpec(spec))
+                        .build();
+    }
+
+    private static UpdateServiceRequest.Builder updateOf(Service service) {
+        return UpdateServiceRequest.newBuilder()
+                .setServiceId(service.getId())
+                .setServiceVersion(service.getMeta().getVersion());
+    }
+
+    private static void requireRestorable(ClusterState state, StackUpdate update, ServiceSpec spec) {
+        String name = spec.getAnnotations().getName();
+        CommandPolicy.Denial denial = CommandPolicy.denial(state, deployment(state, update, spec));
+        if (denial != null) {
+            throw new CommandException(Code.PERMISSION_DENIED, denial.text());
+        } else if (state.services().byName(name) != null && own(state, update, name) == null) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "service " + name + " now belongs to another stack; remove it first");
+        }
+    }
+
+    /** Rolls each service back to its own spec, which checks the ports and references but allows old secrets. */
+    private void validateRestored(Transaction scratch, Instant now, StackUpdate update) {
+        StackUpdates.services(scratch.state(), update.getStack()).forEach(service -> releasePorts(scratch, service));
+        for (Service service : StackUpdates.services(scratch.state(), update.getStack())) {
+            Service stored = scratch.put(
+                    Kind.SERVICE,
+                    service.toBuilder().setPreviousSpec(service.getSpec()).build());
+            commands.execute(
+                    scratch,
+                    now,
+                    Command.newBuilder()
+                            .setUpdateService(updateOf(stored).setRollback(UpdateServiceRequest.Rollback.PREVIOUS))
+                            .build());
+        }
+    }
+
+    /** Makes the stack's services those from before the update. It cannot fail, whatever the caller may do by now. */
+    void restore(Transaction transaction, Instant now, StackUpdate update) {
+        for (Service service : StackUpdates.services(transaction.state(), update.getStack())) {
+            if (update.getPreviousList().stream()
+                    .noneMatch(
+                            previous -> DisplayFormat.serviceName(previous).equals(DisplayFormat.serviceName(service))
+                                    && previous.getSpec().getModeCase()
+                                            == service.getSpec().getModeCase())) {
+                transaction.remove(Kind.SERVICE, service.getId());
+            }
+        }
+        for (Service previous : update.getPreviousList()) {
+            Service current = transaction.state().services().byName(DisplayFormat.serviceName(previous));
+            if (current == null || !current.getSpec().equals(previous.getSpec())) {
+                transaction.put(Kind.SERVICE, restored(transaction.state(), now, update, previous, current));
+            }
+        }
+    }
+
+    private Service restored(
+            ClusterState state, Instant now, StackUpdate update, Service previous, @Nullable Service current) {
+        Service.Builder service = current == null ? Service.newBuilder().setId(ids.nextId()) : current.toBuilder();
+        service.setSpec(previous.getSpec())
+                .setSpecVersion(Version.newBuilder().setIndex(state.version()))
+                .setOrdered(service.getOrdered() || previous.getOrdered())
+                .clearPreviousSpec()
+                .clearPreviousSpecVersion()
+                .clearUpdateStatus();
+        if (previous.hasSchedule()) {
+            return JobRuns.withSchedule(
+                    current,
+                    service.mergeJobStatus(JobStatus.getDefaultInstance()).build());
+        } else if (TaskStates.isJob(previous)) {
+            JobRuns.start(service.clearSchedule(), null, now);
+            return service.build();
+        }
+        UpdateStatus.Builder status = service.getUpdateStatusBuilder()
+                .setState(UpdateState.ROLLBACK_STARTED)
+                .setStartedAt(ProtoTimes.timestamp(now))
+                .setMessage("rolled back with its stack");
+        if (update.getProtectsData()) {
+            // All tasks have stopped, so nothing is left to roll.
+            status.setState(UpdateState.ROLLBACK_COMPLETED).setCompletedAt(ProtoTimes.timestamp(now));
+        }
+        return service.build();
+    }
+}

@@ -1,0 +1,184 @@
+package io.skep.control.update;
+
+import io.skep.common.ControlCharacters;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.access.CommandPolicy;
+import io.skep.control.access.StackUpdatePolicy;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.rotation.SpecVersions;
+import io.skep.store.ClusterState;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.Command;
+import io.skep.wire.CommandResult;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.StartStackUpdate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Starts, cancels and undoes safe updates. {@link StackUpdateSupervisor} carries them out. */
+public final class StackUpdateCommands {
+    private static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
+    private static final int TEXT_LENGTH_MAX = 1000;
+
+    /** Each phase writes the whole record to the log. */
+    private static final int RECORD_BYTES_MAX = 1 << 20;
+
+    private final IdSource ids;
+    private final StackSpecs specs;
+
+    public StackUpdateCommands(IdSource ids, UnlockedCommands commands) {
+        this.ids = ids;
+        this.specs = new StackSpecs(ids, commands);
+    }
+
+    public CommandResult execute(Transaction transaction, Instant now, Command command) {
+        ChangeStackUpdate change = command.getChangeStackUpdate();
+        StackUpdate.Builder update =
+                authorized(transaction.state(), command.hasCaller() ? command.getCaller() : null, change.getStack());
+        return CommandResults.ofId(
+                switch (change.getChangeCase()) {
+                    case START ->
+                        start(transaction, now, update.setSurvey(command.getVolumeSurvey()), change.getStart());
+                    case ROLL_BACK -> rollBack(transaction, now, update, change.getRollBack());
+                    case CANCEL ->
+                        cancel(
+                                transaction,
+                                now,
+                                change.getStack(),
+                                change.getCancel().getForce());
+                    case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+                });
+    }
+
+    /**
+     * Starts an update with a caller's permissions, and returns its ID.
+     *
+     * @throws CommandException ALREADY_EXISTS during another update of the stack, or another code if it is refused
+     */
+    public String start(
+            Transaction transaction, Instant now, @Nullable ApiCaller caller, String stack, StartStackUpdate request) {
+        return start(transaction, now, authorized(transaction.state(), caller, stack), request);
+    }
+
+    private String start(Transaction transaction, Instant now, StackUpdate.Builder update, StartStackUpdate request) {
+        ClusterState state = transaction.state();
+        for (StackUpdate earlier : StackUpdates.history(state, update.getStack())) {
+            if (!request.getKey().isEmpty() && earlier.getRequest().getKey().equals(request.getKey())) {
+                return earlier.getId();
+            }
+        }
+        requireIdle(state, update.getStack());
+        if (request.getOrigin().length() > TEXT_LENGTH_MAX || request.getKey().length() > TEXT_LENGTH_MAX) {
+            throw invalid("its origin and key are limited to " + TEXT_LENGTH_MAX + " characters");
+        }
+        update.setRequest(request.toBuilder().setOrigin(ControlCharacters.escape(request.getOrigin())))
+                .addAllPrevious(UpdateRecords.snapshot(state, update.getStack()))
+                .addAllServices(request.getRemoveServicesList());
+        for (ServiceSpec spec : request.getServicesList()) {
+            if (!StackUpdates.stackOf(spec.getAnnotations()).equals(update.getStack())) {
+                throw invalid("service " + spec.getAnnotations().getName() + " needs the label "
+                        + CallerPermissions.STACK_LABEL + "=" + update.getStack());
+            }
+            update.addServices(spec.getAnnotations().getName());
+        }
+        if (update.getServicesCount() == 0
+                || new TreeSet<>(update.getServicesList()).size() < update.getServicesCount()) {
+            throw invalid("name at least one service, and each only once");
+        }
+        return submit(transaction, now, update);
+    }
+
+    private String rollBack(
+            Transaction transaction, Instant now, StackUpdate.Builder update, ChangeStackUpdate.RollBack request) {
+        ClusterState state = transaction.state();
+        requireIdle(state, update.getStack());
+        StackUpdate undone = StackUpdates.history(state, update.getStack()).reversed().stream()
+                .filter(StackUpdates::hasCopies)
+                .findFirst()
+                .orElseThrow(
+                        () -> new CommandException(
+                                Code.FAILED_PRECONDITION,
+                                StackUpdates.title(update.getStack())
+                                        + " has no copy of its data: a safe update keeps one for 7 days, and a rollback uses it up; see \"skep volume restore\" for backups"));
+        for (Service service : undone.getPreviousList()) {
+            update.addPrevious(service.toBuilder().setSpec(SpecVersions.withRotations(state, service.getSpec())))
+                    .addServices(DisplayFormat.serviceName(service));
+        }
+        update.setUndoes(undone.getId()).getRequestBuilder().setTimeout(request.getTimeout());
+        return submit(transaction, now, update);
+    }
+
+    private String submit(Transaction transaction, Instant now, StackUpdate.Builder update) {
+        ClusterState state = transaction.state();
+        long timeoutSeconds = update.getRequest().getTimeout().getSeconds();
+        if (timeoutSeconds < 0 || timeoutSeconds > TIMEOUT_MAX.toSeconds()) {
+            throw invalid("the timeout must be between 1 second and 24 hours");
+        } else if (timeoutSeconds == 0) {
+            update.getRequestBuilder().setTimeout(ProtoTimes.toProto(TIMEOUT_DEFAULT));
+        }
+        StackUpdate requested = update.build();
+        if (requested.getSerializedSize() > RECORD_BYTES_MAX) {
+            throw invalid("the old and new specs exceed 1 MiB; split the stack");
+        }
+        UpdatePlan plan = new UpdatePlan(state, specs.preview(state, now, requested), requested);
+        List<StackUpdate> history = StackUpdates.history(state, update.getStack());
+        update.setId(ids.nextId())
+                .setNumber(history.isEmpty() ? 1 : history.getLast().getNumber() + 1)
+                .setProtectsData(plan.protectsData());
+        return UpdateRecords.enter(transaction, now, update, Phase.WAITING).getId();
+    }
+
+    private static String cancel(Transaction transaction, Instant now, String stack, boolean force) {
+        StackUpdate update = StackUpdates.active(transaction.state(), stack);
+        if (update == null) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, StackUpdates.title(stack) + " has no safe update in progress");
+        } else if (force) {
+            UpdateRecords.finish(transaction, now, update.toBuilder().setCancelled(true), Phase.ABANDONED);
+        } else if (update.getPhaseValue() <= Phase.STARTING_VALUE) {
+            UpdateRecords.fail(transaction, now, update.toBuilder().setCancelled(true), "");
+        }
+        return update.getId();
+    }
+
+    private static StackUpdate.Builder authorized(ClusterState state, @Nullable ApiCaller caller, String stack) {
+        StackUpdate.Builder update = StackUpdate.newBuilder().setStack(stack);
+        if (caller == null) {
+            return update;
+        }
+        CommandPolicy.Denial denial =
+                StackUpdatePolicy.denial(state, CallerPermissions.of(CallerPermissions.access(state), caller), stack);
+        if (denial != null) {
+            throw new CommandException(Code.PERMISSION_DENIED, denial.text());
+        }
+        return update.setCaller(caller);
+    }
+
+    /** The index ignores case, so stacks whose names differ only in case take turns. */
+    private static void requireIdle(ClusterState state, String stack) {
+        StackUpdate active = state.stackUpdates().byName(stack);
+        if (active != null) {
+            throw StackLock.busy(active);
+        }
+    }
+
+    private static CommandException invalid(String problem) {
+        return new CommandException(Code.INVALID_ARGUMENT, "invalid update: " + problem);
+    }
+}

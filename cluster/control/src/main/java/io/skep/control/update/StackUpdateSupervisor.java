@@ -1,0 +1,107 @@
+package io.skep.control.update;
+
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.orchestrator.Slots;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Transaction;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeSurvey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each safe update an {@link UpdateStep} when its stack changes and twice a second, and expires finished ones.
+ * All progress is in the records, so a new leader continues.
+ */
+public final class StackUpdateSupervisor implements Loop {
+    private static final Duration RECHECK = Duration.ofMillis(500);
+
+    private final UpdateStep.Leader leader;
+    private final Set<String> activeStacks = new TreeSet<>();
+    private final SequencedSet<String> toAdvance = new LinkedHashSet<>();
+    private Instant recheckAt;
+    private @Nullable Instant expiryAt;
+
+    /** @param surveys passes an update's volume survey to the loops that pin volumes and locate binds */
+    public StackUpdateSupervisor(
+            ClusterState state,
+            Instant now,
+            IdSource ids,
+            Slots slots,
+            NodeLiveness liveness,
+            UnlockedCommands commands,
+            Consumer<VolumeSurvey> surveys) {
+        this.leader =
+                new UpdateStep.Leader(now, new StackSpecs(ids, commands), new StackTasks(slots), liveness, surveys);
+        this.recheckAt = now;
+        state.stackUpdates().values().forEach(update -> track(state, update));
+    }
+
+    private void track(ClusterState state, StackUpdate update) {
+        if (StackUpdates.isActive(state, update.getStack())) {
+            activeStacks.add(update.getStack());
+            toAdvance.add(update.getStack());
+        } else {
+            activeStacks.remove(update.getStack());
+            expiryAt = Instant.EPOCH;
+        }
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (event.object() instanceof StackUpdate update) {
+            track(state, update);
+        } else if (!activeStacks.isEmpty() && event.object() instanceof Task task) {
+            toAdvance.add(StackUpdates.stackOf(task.getServiceAnnotations()));
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        if (!activeStacks.isEmpty() && !recheckAt.isAfter(now)) {
+            toAdvance.addAll(activeStacks);
+            recheckAt = now.plus(RECHECK);
+        }
+        while (!toAdvance.isEmpty() && !transaction.isFull()) {
+            StackUpdate update = StackUpdates.active(transaction.state(), toAdvance.removeFirst());
+            if (update != null) {
+                new UpdateStep(leader, transaction, now, update).run();
+            }
+        }
+        if (expiryAt != null && !expiryAt.isAfter(now)) {
+            expire(transaction, now);
+        }
+    }
+
+    /** Skips the stacks that are being updated, because a rollback may be about to use their copies. */
+    private void expire(Transaction transaction, Instant now) {
+        expiryAt = null;
+        for (StackUpdate update : transaction.state().stackUpdates().values()) {
+            if (StackUpdates.isActive(transaction.state(), update.getStack())) {
+                continue;
+            }
+            Instant expiry = UpdateRecords.expiry(update);
+            if (!expiry.isAfter(now)) {
+                UpdateRecords.expire(transaction, update);
+            } else if (expiryAt == null || expiry.isBefore(expiryAt)) {
+                expiryAt = expiry;
+            }
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return activeStacks.isEmpty() ? expiryAt : recheckAt;
+    }
+}

@@ -1,0 +1,250 @@
+package io.skep.control.update;
+
+import io.skep.control.isolation.IsolationCheck;
+import io.skep.control.job.JobRuns;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Constraint;
+import io.skep.control.model.Constraints;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.PlatformMatcher;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.rotation.DataVersion;
+import io.skep.control.rotation.SpecVersions;
+import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.Node;
+import io.skep.wire.Placement;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
+import io.skep.wire.Task;
+import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether an update protects data or rolls, and what each node has to do for it. */
+final class UpdatePlan {
+    /** Bounds the nodes that pull an image without running its service yet. */
+    private static final int SPARE_NODES_MAX = 16;
+
+    private static final int OBSTACLES_MAX = 5;
+
+    private final ClusterState before;
+    private final StackUpdate update;
+    private final List<Service> services;
+    private final List<VolumeRecord> volumes = new ArrayList<>();
+
+    /**
+     * Plans an update.
+     *
+     * @param after the state with the specs that it aims at
+     * @throws CommandException if it would not be safe
+     */
+    UpdatePlan(ClusterState before, ClusterState after, StackUpdate update) {
+        this.before = before;
+        this.update = update;
+        this.services = StackUpdates.services(after, update.getStack());
+        List<String> obstacles = new ArrayList<>();
+        StackUpdate undone = before.stackUpdates().get(update.getUndoes());
+        if (undone != null) {
+            addCopiedVolumes(undone, new WritableData(before, after, update), obstacles);
+        } else if (services.stream().anyMatch(this::startsNewVersion)
+                && services.stream().map(Service::getSpec).noneMatch(UpdateMode::isRolling)) {
+            WritableData data = new WritableData(before, after, update);
+            volumes.addAll(data.volumes());
+            obstacles.addAll(data.obstacles());
+        }
+        if (protectsData()) {
+            obstacles.addAll(IsolationCheck.obstacles(
+                    before,
+                    update.getStack(),
+                    services.stream().map(Service::getSpec).toList()));
+            services.stream()
+                    .filter(service -> service.getUpdateStatus().getState() == UpdateState.PAUSED)
+                    .forEach(service -> obstacles.add("an earlier update of service "
+                            + DisplayFormat.serviceName(service) + " is paused; fix it or roll it back"));
+        }
+        if (!obstacles.isEmpty()) {
+            String causes = obstacles.stream().limit(OBSTACLES_MAX).collect(Collectors.joining(". Also, "));
+            String stack = StackUpdates.title(update.getStack());
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    undone != null
+                            ? "cannot restore the data of " + stack + ": " + causes
+                            : "cannot update " + stack + " safely: " + causes
+                                    + ". To update without a copy of the data, give a service the label "
+                                    + UpdateMode.LABEL + "=rolling");
+        }
+    }
+
+    private void addCopiedVolumes(StackUpdate undone, WritableData data, List<String> obstacles) {
+        for (NodeWork work : undone.getNodesList()) {
+            for (VolumeClaim claim : work.getVolumesList()) {
+                VolumeRecord volume = before.volumes().get(claim.getName());
+                String problem = volume == null ? null : data.problem(volume);
+                if (volume == null || !isSame(volume, work, claim)) {
+                    obstacles.add("volume " + claim.getName()
+                            + " was moved, restored or removed after the update; restore a backup instead");
+                } else if (problem != null) {
+                    obstacles.add("volume " + claim.getName() + " " + problem);
+                } else {
+                    volumes.add(volume);
+                }
+            }
+        }
+    }
+
+    private static boolean isSame(VolumeRecord volume, NodeWork work, VolumeClaim claim) {
+        return volume.getName().equals(claim.getName())
+                && volume.getUid().equals(claim.getUid())
+                && volume.getGeneration() == claim.getGeneration()
+                && volume.getNodeId().equals(work.getNodeId());
+    }
+
+    /** Scaling, labels and changes to scheduled jobs start nothing that could migrate data before it is verified. */
+    private boolean startsNewVersion(Service service) {
+        Service current = before.services().get(service.getId());
+        return !service.hasSchedule()
+                && (current == null
+                        || !current.getSpec().getTask().equals(service.getSpec().getTask())
+                        || !current.getJobStatus().equals(service.getJobStatus()));
+    }
+
+    static boolean canTakePart(Node node) {
+        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+    }
+
+    boolean protectsData() {
+        return !volumes.isEmpty();
+    }
+
+    List<VolumeRecord> volumes() {
+        return volumes;
+    }
+
+    /** Returns whether the work that the nodes were given earlier still covers all volumes. */
+    boolean isCovered() {
+        return volumes.stream()
+                .allMatch(volume -> update.getNodesList().stream()
+                        .anyMatch(
+                                work -> work.getVolumesList().stream().anyMatch(claim -> isSame(volume, work, claim))));
+    }
+
+    /** Returns what has to end before the update can begin, or null. */
+    @Nullable
+    String awaited() {
+        for (VolumeRecord volume : volumes) {
+            Node owner = before.nodes().get(volume.getNodeId());
+            if (VolumeRecords.isMoving(volume) || VolumeJobs.isActive(volume) || VolumeRecords.isReserved(volume)) {
+                return "a backup, restore or move of volume " + volume.getName();
+            } else if (owner == null || !Nodes.isAvailable(owner)) {
+                return "node " + VolumeRecords.ownerName(before, volume) + " of volume " + volume.getName()
+                        + " to be ready and active";
+            }
+        }
+        for (Service service : StackUpdates.services(before, update.getStack())) {
+            String name = DisplayFormat.serviceName(service);
+            if (SpecVersions.of(before, service.getSpec()).anyMatch(DataVersion::isRolling)) {
+                return "the rotation of a secret or config of service " + name;
+            } else if (protectsData() && JobRuns.inProgress(service.getSchedule()) != null) {
+                return "the current run of job " + name;
+            } else if (protectsData()
+                    && service.getUpdateStatus().getState() == UpdateState.UPDATING
+                    && !update.getServicesList().contains(name)) {
+                return "an earlier update of service " + name;
+            }
+        }
+        return null;
+    }
+
+    List<NodeWork> work() {
+        Map<String, NodeWork.Builder> byNode = new TreeMap<>();
+        Function<String, NodeWork.Builder> work = id -> byNode.computeIfAbsent(
+                id, _ -> NodeWork.newBuilder().setNodeId(id).setOptional(true));
+        for (VolumeRecord volume : volumes) {
+            work.apply(volume.getNodeId())
+                    .setOptional(false)
+                    .addVolumes(VolumeRecords.newClaim(volume, List.of()))
+                    .setCopy(update.getUndoes().isEmpty() ? Copy.NONE : Copy.COMPLETE);
+        }
+        for (Service service : services) {
+            Service current = before.services().get(service.getId());
+            if (current == null || !image(current).equals(image(service))) {
+                addPulls(service, work);
+            }
+        }
+        return byNode.values().stream().map(NodeWork.Builder::build).toList();
+    }
+
+    /** The service's present nodes must get the image. A stopped stack may restart on any other, so those try too. */
+    private void addPulls(Service service, Function<String, NodeWork.Builder> work) {
+        List<String> eligible = eligibleNodes(service);
+        Set<String> present = before.tasksOfService(service.getId()).stream()
+                .filter(TaskStates::isDesired)
+                .map(Task::getNodeId)
+                .filter(eligible::contains)
+                .collect(Collectors.toCollection(TreeSet::new));
+        if (protectsData() && present.isEmpty() && !eligible.isEmpty()) {
+            present.add(eligible.getFirst());
+        }
+        present.forEach(id -> work.apply(id).setOptional(false));
+        Stream.concat(present.stream(), eligible.stream().limit(protectsData() ? SPARE_NODES_MAX : 0))
+                .map(work)
+                .forEach(node -> {
+                    if (!node.getImagesList().contains(image(service))) {
+                        node.addImages(image(service));
+                    }
+                });
+    }
+
+    private List<String> eligibleNodes(Service service) {
+        Placement placement = service.getSpec().getTask().getPlacement();
+        List<Constraint> constraints = Constraints.of(placement);
+        List<String> owners = WritableData.mounts(before, service).stream()
+                .map(mount -> before.volumes().get(mount.name()))
+                .filter(Objects::nonNull)
+                .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED)
+                .map(VolumeRecord::getNodeId)
+                .filter(id -> !id.isEmpty())
+                .toList();
+        return before.nodes().values().stream()
+                .filter(node -> canTakePart(node)
+                        && Nodes.isAvailable(node)
+                        && Constraints.match(constraints, node)
+                        && PlatformMatcher.match(
+                                placement.getPlatformsList(),
+                                node.getDescription().getPlatform())
+                        && (owners.isEmpty() || owners.contains(node.getId())))
+                .map(Node::getId)
+                .sorted()
+                .toList();
+    }
+
+    private static VolumeOperation.Pull.Image image(Service service) {
+        ContainerSpec container = service.getSpec().getTask().getContainer();
+        return VolumeOperation.Pull.Image.newBuilder()
+                .setReference(container.getImage())
+                .setRegistryAuth(container.getPullOptions().getRegistryAuth())
+                .build();
+    }
+}

@@ -1,0 +1,317 @@
+package io.skep.control.update;
+
+import io.skep.common.HumanDuration;
+import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.dependency.Dependency;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
+import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSurvey;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Advances one safe update by at most one phase, so that the other loops act in between.
+ *
+ * <pre>
+ * WAITING -> PREPARING -> STOPPING -> COPYING -> STARTING -> SUCCEEDED
+ *                                                   |
+ *                                               REVERTING -> RESTORING -> RESTARTING -> ROLLED_BACK
+ * </pre>
+ *
+ * <p>No acknowledged write is rolled back: every task that took requests has stopped before the copy is completed, and
+ * every later task is isolated until the update has finished. Before STARTING, a failure only restarts the stack. A
+ * restore has no time limit, because neither version may run on half of it.
+ *
+ * <p>An update that rolls skips stopping, copying and restoring. An operator's rollback goes from STOPPING to
+ * RESTORING.
+ */
+final class UpdateStep {
+    private static final Duration WAIT_MAX = Duration.ofHours(1);
+    private static final Duration PREPARATION_MAX = Duration.ofHours(6);
+    private static final Duration STOPPED_MAX = Duration.ofMinutes(15);
+    private static final DateTimeFormatter SUFFIX_TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    /** What the steps of one leader share. */
+    record Leader(
+            Instant electedAt,
+            StackSpecs specs,
+            StackTasks tasks,
+            NodeLiveness liveness,
+            Consumer<VolumeSurvey> surveys) {}
+
+    private final Leader leader;
+    private final Transaction transaction;
+    private final ClusterState state;
+    private final Instant now;
+    private final StackUpdate update;
+    private final StackUpdate.Builder next;
+    private final List<Service> services;
+    private final StackHealth health;
+
+    UpdateStep(Leader leader, Transaction transaction, Instant now, StackUpdate update) {
+        this.leader = leader;
+        this.transaction = transaction;
+        this.state = transaction.state();
+        this.now = now;
+        this.update = update;
+        this.next = update.toBuilder();
+        this.services = StackUpdates.services(state, update.getStack());
+        this.health = new StackHealth(
+                state, update, now, task -> leader.liveness().isStatusCurrent(transaction.state(), task, now));
+    }
+
+    void run() {
+        // A spec version derives from the state's version, so a service gets at most one in a transaction.
+        if (services.stream().anyMatch(service -> service.getMeta().getVersion().getIndex() == transaction.version())) {
+            return;
+        }
+        try {
+            switch (update.getPhase()) {
+                case WAITING -> begin();
+                case PREPARING -> prepare();
+                case STOPPING -> stop();
+                case COPYING -> copy();
+                case STARTING -> verify();
+                case REVERTING -> revert();
+                case RESTORING -> restore();
+                case RESTARTING -> reopen();
+                case SUCCEEDED, ROLLED_BACK, ABORTED, ABANDONED, UNRECOGNIZED -> {}
+            }
+        } catch (CommandException e) {
+            // The cluster or the caller's permissions have changed since the request.
+            fail(e.text());
+        }
+    }
+
+    private UpdatePlan plan() {
+        return new UpdatePlan(state, leader.specs().preview(state, now, update), update);
+    }
+
+    private void begin() {
+        UpdatePlan plan = plan();
+        String awaited = plan.awaited();
+        if (awaited == null) {
+            for (VolumeRecord volume : plan.volumes()) {
+                transaction.put(
+                        Kind.VOLUME,
+                        volume.toBuilder().setUpdatingStack(update.getStack()).build());
+                next.addVolumes(volume.getName());
+            }
+            if (update.getUndoes().isEmpty()) {
+                next.clearPrevious().addAllPrevious(UpdateRecords.snapshot(state, update.getStack()));
+            }
+            next.clearAwaited().setProtectsData(plan.protectsData()).addAllNodes(plan.work());
+            enter(Phase.PREPARING);
+        } else if (exceeds(WAIT_MAX)) {
+            fail("it waited an hour for " + awaited);
+        } else if (!awaited.equals(update.getAwaited())) {
+            transaction.put(Kind.STACK_UPDATE, next.setAwaited(awaited).build());
+        }
+    }
+
+    private void prepare() {
+        requireProgress(PREPARATION_MAX);
+        if (update.getNodesList().stream()
+                .anyMatch(work -> !UpdateRecords.isLost(state, work)
+                        && (work.getImagesCount() > 0 || work.getCopy() == Copy.NONE))) {
+            return;
+        }
+        requireSamePlan();
+        next.clearNodes()
+                .addAllNodes(update.getNodesList().stream()
+                        .filter(work -> work.getVolumesCount() > 0)
+                        .toList());
+        services.stream()
+                .filter(service -> !health.isUp(service))
+                .map(DisplayFormat::serviceName)
+                .forEach(next::addUnhealthyBefore);
+        enter(update.getProtectsData() ? Phase.STOPPING : Phase.STARTING);
+    }
+
+    private void stop() {
+        requireProgress(STOPPED_MAX);
+        if (!leader.tasks().stop(transaction, now, update)) {
+            return;
+        }
+        requireSamePlan();
+        StackUpdate undone = state.stackUpdates().get(update.getUndoes());
+        if (undone == null) {
+            enter(Phase.COPYING);
+        } else {
+            transaction.put(
+                    Kind.STACK_UPDATE,
+                    undone.toBuilder().clearNodes().clearPrevious().build());
+            beginRestore(".replaced-");
+        }
+    }
+
+    private void copy() {
+        requireProgress(STOPPED_MAX);
+        if (allCopiesAre(Copy.COMPLETE)) {
+            apply(update.getServicesList());
+            enter(Phase.STARTING);
+            leader.tasks().renew(transaction, now, update);
+        }
+    }
+
+    private void apply(List<String> names) {
+        leader.specs().apply(transaction, now, update, names);
+        leader.surveys().accept(update.getSurvey());
+        next.addAllApplied(names);
+    }
+
+    private void verify() {
+        List<String> due = new ArrayList<>(update.getServicesList());
+        due.removeAll(update.getAppliedList());
+        update.getRequest().getServicesList().stream()
+                .filter(this::awaitsMigration)
+                .forEach(spec -> due.remove(spec.getAnnotations().getName()));
+        if (!due.isEmpty()) {
+            apply(due);
+            transaction.put(Kind.STACK_UPDATE, next.build());
+            return;
+        }
+        StackHealth.Problem problem = problem(
+                name -> update.getAppliedList().contains(name) || (update.getProtectsData() && wasHealthy(name)));
+        if (problem == null) {
+            UpdateRecords.finish(transaction, now, next, Phase.SUCCEEDED);
+        } else if (problem.fatal() || exceeds(timeout())) {
+            next.setFailedService(problem.service()).setFailedTaskId(problem.taskId());
+            fail(describe(problem));
+        }
+    }
+
+    /** While a stack rolls, a job waits for its updated dependencies, and a service keeps its spec until that ends. */
+    private boolean awaitsMigration(ServiceSpec spec) {
+        return Dependency.validIn(spec).stream()
+                .filter(dependency -> dependency.required()
+                        && (spec.hasReplicatedJob()
+                                || spec.hasGlobalJob()
+                                || dependency.condition() == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY))
+                .map(Dependency::service)
+                .filter(update.getServicesList()::contains)
+                .anyMatch(name -> !update.getAppliedList().contains(name) || problem(name::equals) != null);
+    }
+
+    private void revert() {
+        if (!update.getProtectsData()) {
+            leader.specs().restore(transaction, now, update);
+            enter(Phase.RESTARTING);
+        } else if (leader.tasks().stop(transaction, now, update)) {
+            beginRestore(".failed-");
+        }
+    }
+
+    private void beginRestore(String suffix) {
+        next.setKeptSuffix(suffix + SUFFIX_TIME.format(now));
+        enter(Phase.RESTORING);
+    }
+
+    private void restore() {
+        if (allCopiesAre(Copy.RESTORED)) {
+            leader.specs().restore(transaction, now, update);
+            enter(Phase.RESTARTING);
+            leader.tasks().renew(transaction, now, update);
+            return;
+        }
+        for (NodeWork.Builder work : next.getNodesBuilderList()) {
+            if (work.hasRetryAt() && !ProtoTimes.instant(work.getRetryAt()).isAfter(now)) {
+                work.clearRetryAt().setAttempt(work.getAttempt() + 1);
+            }
+        }
+        if (!next.getNodesList().equals(update.getNodesList())) {
+            transaction.put(Kind.STACK_UPDATE, next.build());
+        }
+    }
+
+    private void reopen() {
+        boolean undone =
+                !update.getUndoes().isEmpty() && !update.getKeptSuffix().isEmpty();
+        StackHealth.Problem problem = problem(name -> undone
+                || (wasHealthy(name)
+                        && (update.getProtectsData() || update.getAppliedList().contains(name))));
+        if (problem == null || problem.fatal() || exceeds(timeout())) {
+            next.setRestartError(problem == null ? "" : describe(problem));
+            UpdateRecords.finish(
+                    transaction,
+                    now,
+                    next,
+                    undone ? Phase.SUCCEEDED : update.getAppliedCount() > 0 ? Phase.ROLLED_BACK : Phase.ABORTED);
+        }
+    }
+
+    private boolean wasHealthy(String name) {
+        return !update.getUnhealthyBeforeList().contains(name);
+    }
+
+    private StackHealth.@Nullable Problem problem(Predicate<String> counts) {
+        return health.problem(services.stream()
+                .filter(service -> counts.test(DisplayFormat.serviceName(service)))
+                .toList());
+    }
+
+    private String describe(StackHealth.Problem problem) {
+        return "service " + problem.service() + " " + problem.text()
+                + (problem.fatal() ? "" : " (timed out after " + timeout().toSeconds() + " s)");
+    }
+
+    private void requireProgress(Duration limit) {
+        List<String> problems = UpdateText.nodeProblems(state, update);
+        if (!problems.isEmpty()) {
+            throw new CommandException(Code.ABORTED, problems.getFirst());
+        } else if (exceeds(limit)) {
+            throw new CommandException(
+                    Code.ABORTED, UpdateText.status(update) + " took more than " + HumanDuration.format(limit));
+        }
+    }
+
+    private void requireSamePlan() {
+        if (!plan().isCovered()) {
+            throw new CommandException(Code.ABORTED, "the stack's volumes changed during the update");
+        }
+    }
+
+    private boolean allCopiesAre(Copy copy) {
+        return update.getNodesList().stream().allMatch(work -> work.getCopy() == copy);
+    }
+
+    private Duration timeout() {
+        return ProtoTimes.duration(update.getRequest().getTimeout());
+    }
+
+    /** A new leader starts each limit again, so that a power cut does not count against the new version. */
+    private boolean exceeds(Duration limit) {
+        Instant start = now.minus(limit);
+        return start.isAfter(ProtoTimes.instant(update.getSince())) && start.isAfter(leader.electedAt());
+    }
+
+    private void enter(Phase phase) {
+        UpdateRecords.enter(transaction, now, next, phase);
+    }
+
+    private void fail(String error) {
+        UpdateRecords.fail(transaction, now, next, error);
+    }
+}

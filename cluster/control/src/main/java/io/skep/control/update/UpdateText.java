@@ -1,0 +1,111 @@
+package io.skep.control.update;
+
+import io.skep.common.ShellWords;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
+import io.skep.wire.StackUpdate.Phase;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Describes safe updates, in the same words for the API, {@code skep status} and notifications. */
+public final class UpdateText {
+    /** Nodes shorten a volume's name to this before they append the suffix. */
+    private static final int KEPT_NAME_LENGTH_MAX = 200;
+
+    private UpdateText() {}
+
+    /** Returns what an update is doing, or how it ended. */
+    public static String status(StackUpdate update) {
+        String subject = subject(update);
+        String failed = subject + (update.getCancelled() ? " was cancelled; " : " failed; ");
+        return switch (update.getPhase()) {
+            case WAITING, UNRECOGNIZED -> "waiting for " + update.getAwaited();
+            case PREPARING ->
+                update.getProtectsData() && update.getUndoes().isEmpty()
+                        ? "pulling images and copying volumes while the stack runs"
+                        : "pulling images";
+            case STOPPING -> "stopping the stack";
+            case COPYING -> "completing the copy of the volumes";
+            case STARTING ->
+                update.getProtectsData()
+                        ? "starting the new version in isolation"
+                        : "rolling out the new version, without a copy of data";
+            case REVERTING -> "stopping the new version";
+            case RESTORING -> "restoring the volumes";
+            case RESTARTING -> "starting the previous version";
+            case SUCCEEDED -> subject + " succeeded";
+            case ROLLED_BACK ->
+                failed
+                        + (update.getProtectsData()
+                                ? "the previous version and its data were restored"
+                                : "its changes to the services were undone");
+            case ABORTED -> failed + "nothing was changed";
+            case ABANDONED -> subject + " was ended; the services and data stay as they were at that moment";
+        };
+    }
+
+    public static String subject(StackUpdate update) {
+        String origin = update.getRequest().getOrigin();
+        return !update.getUndoes().isEmpty()
+                ? "the rollback"
+                : origin.isEmpty() ? "the update" : "the update to " + origin;
+    }
+
+    /** Returns the causes of an update's failure, what delays it, and where it kept replaced data. */
+    public static List<String> details(ClusterState state, StackUpdate update) {
+        List<String> lines = new ArrayList<>();
+        if (!update.getError().isEmpty()) {
+            lines.add(update.getError());
+        }
+        if (!update.getRestartError().isEmpty()) {
+            lines.add("the previous version is not healthy: " + update.getRestartError());
+        }
+        if (update.getPhase() == Phase.REVERTING || update.getPhase() == Phase.RESTORING) {
+            lines.addAll(nodeProblems(state, update));
+        }
+        keptVolumes(update).forEach(name -> lines.add("the replaced data is kept in volume " + name));
+        return lines;
+    }
+
+    /** Returns why nodes cannot do their work. */
+    public static List<String> nodeProblems(ClusterState state, StackUpdate update) {
+        List<String> problems = new ArrayList<>();
+        for (NodeWork work : update.getNodesList()) {
+            String node = "node " + VolumeRecords.nodeName(state, work.getNodeId());
+            if (!work.getError().isEmpty()) {
+                problems.add(node + ": " + work.getError());
+            } else if (work.getVolumesCount() > 0
+                    && work.getCopy() != Copy.RESTORED
+                    && UpdateRecords.isLost(state, work)) {
+                problems.add(node + " is down");
+            }
+        }
+        return problems;
+    }
+
+    /** Returns the names of the volumes with the data that a restore replaced. */
+    public static List<String> keptVolumes(StackUpdate update) {
+        return update.getKeptSuffix().isEmpty()
+                        || update.getPhase() == Phase.RESTORING
+                        || update.getPhase() == Phase.ABANDONED
+                ? List.of()
+                : update.getVolumesList().stream()
+                        .map(name -> name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX))
+                                + update.getKeptSuffix())
+                        .toList();
+    }
+
+    /** Returns one line of advice on a failed update, and possibly a command on a second line. */
+    public static String fix(ClusterState state, StackUpdate update) {
+        return state.services().byName(update.getFailedService()) == null
+                ? "fix the cause and deploy again"
+                : "read the log, fix the cause and deploy again\ndocker service logs " + update.getFailedService();
+    }
+
+    public static String rollbackCommand(StackUpdate update) {
+        return "skep stack rollback " + ShellWords.quote(update.getStack());
+    }
+}

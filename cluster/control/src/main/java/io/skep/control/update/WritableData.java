@@ -1,0 +1,167 @@
+package io.skep.control.update;
+
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.AnonymousVolume;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Accounts for every place that a stack's new version can write to: it is copied, disposable or an obstacle. */
+final class WritableData {
+    private final ClusterState before;
+    private final StackUpdate update;
+    private final Map<String, Set<String>> users;
+    private final Map<String, VolumeRecord> volumes = new TreeMap<>();
+    private final Set<String> obstacles = new LinkedHashSet<>();
+
+    /** @param after the state with the new specs */
+    WritableData(ClusterState before, ClusterState after, StackUpdate update) {
+        this.before = before;
+        this.update = update;
+        this.users = VolumeRecords.serviceNames(before);
+        StackUpdates.services(after, update.getStack()).forEach(this::addMounts);
+        for (Service service : StackUpdates.services(before, update.getStack())) {
+            addAnonymousVolumes(Objects.requireNonNullElse(after.services().get(service.getId()), service));
+        }
+    }
+
+    /** Returns the volumes to copy, by name. */
+    List<VolumeRecord> volumes() {
+        return List.copyOf(volumes.values());
+    }
+
+    List<String> obstacles() {
+        return List.copyOf(obstacles);
+    }
+
+    /** Includes the slots that a service is about to get, whose volumes may have data from an earlier time. */
+    static Set<NamedMount> mounts(ClusterState state, Service service) {
+        Set<NamedMount> mounts = new LinkedHashSet<>(VolumeRecords.mounts(state, service));
+        long slots = Math.max(
+                service.getSpec().getReplicated().getReplicas(),
+                service.getSpec().getReplicatedJob().getTotalCompletions());
+        if (NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
+            for (long slot = 1; slot <= slots; slot++) {
+                mounts.addAll(NamedMount.of(service, slot));
+            }
+        }
+        return mounts;
+    }
+
+    private void addMounts(Service service) {
+        Set<NamedMount> named = mounts(before, service);
+        List<String> disposable = BackupLabels.disposableTargets(service.getSpec());
+        named.stream()
+                .filter(each -> each.isWriter()
+                        && !each.isBind()
+                        && !each.isEphemeral()
+                        && !disposable.contains(
+                                BackupLabels.cleanPath(each.mount().getTarget())))
+                .forEach(each -> addNamed(service, each));
+        for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
+            if (mount.getReadonly() || mount.getType() == Mount.Type.TMPFS || mount.getType() == Mount.Type.NPIPE) {
+                continue;
+            }
+            if (mount.getType() == Mount.Type.BIND) {
+                if (!BackupMounts.isSystemPath(mount.getSource())) {
+                    refuse(service, mount.getTarget(), "it is a path of the host; use a volume, mount it read-only");
+                }
+            } else if (named.stream().noneMatch(each -> each.mount().equals(mount))) {
+                refuse(
+                        service,
+                        mount.getTarget(),
+                        (NamedMount.isLocal(mount)
+                                        ? "each node or task has its own volume"
+                                        : "a driver or a device stores it")
+                                + "; use a pinned volume");
+            }
+        }
+    }
+
+    private void addNamed(Service service, NamedMount mount) {
+        VolumeRecord volume = before.volumes().get(mount.name());
+        String problem = volume == null ? withoutRecord(service, mount) : problem(volume);
+        if (problem != null) {
+            refuse(service, mount.mount().getTarget(), "volume " + mount.name() + " " + problem);
+        } else if (volume != null && !volume.getNodeId().isEmpty()) {
+            volumes.put(volume.getName(), volume);
+        }
+    }
+
+    /** A volume that the update creates has nothing to copy. */
+    private @Nullable String withoutRecord(Service service, NamedMount mount) {
+        boolean getsRecord = NamedMount.asksForRecord(mount.mount())
+                || mount.isKeptBy(service.getSpec())
+                || (VolumeRecords.settings(before).getPolicy() == VolumeSettings.Policy.PINNED
+                        && mount.followsPolicy(service.getSpec()));
+        boolean exists = users.containsKey(mount.name())
+                || update.getSurvey().getCopiesList().stream()
+                        .anyMatch(copy -> copy.getName().equals(mount.name()));
+        return getsRecord && !exists ? null : "is not pinned; pin it with an ordinary deploy first";
+    }
+
+    /** Returns why a volume can be neither copied nor restored, with a fix, or null. */
+    @Nullable
+    String problem(VolumeRecord volume) {
+        Node owner = before.nodes().get(volume.getNodeId());
+        if (volume.getKind() != VolumeRecord.Kind.PINNED) {
+            return "is on shared storage; use a pinned volume";
+        } else if (volume.getAmbiguous()) {
+            return "exists on several nodes; choose one with \"skep volume adopt\"";
+        } else if (users.getOrDefault(volume.getName(), Set.of()).stream()
+                .map(before.services()::byName)
+                .anyMatch(user -> user != null && !StackUpdates.stackOf(user).equals(update.getStack()))) {
+            return "is also used outside the stack; put its services in one stack";
+        } else if (owner != null && !UpdatePlan.canTakePart(owner)) {
+            return "is on node " + DisplayFormat.name(owner)
+                    + ", which runs Docker Engine or an older Skep; upgrade the node";
+        }
+        return null;
+    }
+
+    /** Only running tasks show the volumes that an image declares. Their data would be lost when the tasks stop. */
+    private void addAnonymousVolumes(Service service) {
+        before.tasksOfService(service.getId()).stream()
+                .filter(task -> !TaskStates.isTerminal(task))
+                .flatMap(task -> task.getStatus().getContainer().getAnonymousVolumesList().stream()
+                        .map(AnonymousVolume::getTarget)
+                        .filter(target -> NamedMount.of(task).stream()
+                                .noneMatch(named -> isAt(named.mount(), target)
+                                        && before.volumes().get(named.name()) != null)))
+                .sorted()
+                .forEach(target -> refuse(
+                        service,
+                        target,
+                        "it is an anonymous volume; first deploy only the label " + BackupMounts.LABEL + "=" + target));
+    }
+
+    private static boolean isAt(Mount mount, String target) {
+        return BackupLabels.cleanPath(mount.getTarget()).equals(BackupLabels.cleanPath(target));
+    }
+
+    private void refuse(Service service, String target, String problem) {
+        if (!BackupLabels.isDisposable(service, target)
+                && service.getSpec().getTask().getContainer().getMountsList().stream()
+                        .noneMatch(mount -> isAt(mount, target) && BackupLabels.isDisposable(mount))) {
+            obstacles.add(target + " of service " + DisplayFormat.serviceName(service) + " cannot be copied: " + problem
+                    + ", or list the path in the label " + BackupLabels.DISPOSABLE);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package io.skep.control.volume;
+
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
+import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Derives the nodes' operations from a safe update, and records their reports in it. */
+public final class UpdateOperations {
+    private static final int RETRY_SECONDS_MAX = 60;
+
+    private UpdateOperations() {}
+
+    /** Returns the operations that an update calls for, at most one per node. */
+    static List<VolumeOperation> of(ClusterState state, StackUpdate update) {
+        return update.getNodesList().stream()
+                .map(work -> of(state, update, work))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Returns the IDs of the nodes whose operations a change of an update may affect. */
+    public static Stream<String> affectedNodes(Event<StackUpdate> event) {
+        return Stream.concat(Stream.ofNullable(event.before()), Stream.ofNullable(event.after()))
+                .flatMap(update -> update.getNodesList().stream())
+                .map(NodeWork::getNodeId)
+                .distinct();
+    }
+
+    private static @Nullable VolumeOperation of(ClusterState state, StackUpdate update, NodeWork work) {
+        VolumeOperation.Builder operation = VolumeOperation.newBuilder()
+                .setStack(update.getStack())
+                .setNodeId(work.getNodeId())
+                .addAllVolumes(work.getVolumesList());
+        if (work.getCopy() == Copy.DISCARDING) {
+            operation.setDiscardCheckpoint(update.getId());
+        } else if (update.getPhase() == Phase.PREPARING && work.getImagesCount() > 0) {
+            // The pull comes first, so that the check of the free space accounts for the images.
+            operation.clearVolumes().getPullBuilder().addAllImages(work.getImagesList());
+        } else if (update.getPhaseValue() <= Phase.COPYING_VALUE
+                && work.getVolumesCount() > 0
+                && work.getCopy() != Copy.COMPLETE) {
+            operation
+                    .getCheckpointBuilder()
+                    .setId(update.getId())
+                    .setLast(update.getPhase() == Phase.COPYING)
+                    .addAllKeepIds(StackUpdates.history(state, update.getStack()).stream()
+                            .filter(StackUpdates::hasCopies)
+                            .map(StackUpdate::getId)
+                            .toList());
+        } else if (update.getPhase() == Phase.RESTORING && work.getCopy() == Copy.COMPLETE && !work.hasRetryAt()) {
+            operation
+                    .getRestoreCheckpointBuilder()
+                    .setId(update.getUndoes().isEmpty() ? update.getId() : update.getUndoes())
+                    .setKeptSuffix(update.getKeptSuffix());
+        } else {
+            return null;
+        }
+        String kind = operation.getKindCase().name().toLowerCase(Locale.ROOT);
+        return operation
+                .setId(update.getId() + "/" + kind + "/" + work.getNodeId() + "/" + work.getAttempt())
+                .build();
+    }
+
+    /** Applies a report, and returns whether its operation was current. */
+    static boolean report(Transaction transaction, Instant now, VolumeReport report) {
+        ClusterState state = transaction.state();
+        StackUpdate update = state.stackUpdates().get(report.getOperationId().split("/", 2)[0]);
+        for (int i = 0; update != null && i < update.getNodesCount(); i++) {
+            NodeWork work = update.getNodes(i);
+            VolumeOperation operation = work.getNodeId().equals(report.getNodeId()) ? of(state, update, work) : null;
+            if (operation != null && operation.getId().equals(report.getOperationId())) {
+                NodeWork next = after(work, operation, report, now);
+                if (next == null) {
+                    transaction.put(
+                            Kind.STACK_UPDATE, update.toBuilder().removeNodes(i).build());
+                } else if (!next.equals(work)) {
+                    transaction.put(
+                            Kind.STACK_UPDATE,
+                            update.toBuilder().setNodes(i, next).build());
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns null if the node has no further part in the update. */
+    private static @Nullable NodeWork after(
+            NodeWork work, VolumeOperation operation, VolumeReport report, Instant now) {
+        NodeWork.Builder next = work.toBuilder();
+        return switch (report.getState()) {
+            case READY ->
+                operation.hasCheckpoint() ? next.setCopy(Copy.CAUGHT_UP).build() : work;
+            case SUCCEEDED ->
+                switch (operation.getKindCase()) {
+                    case PULL ->
+                        work.getVolumesCount() == 0 ? null : next.clearImages().build();
+                    case CHECKPOINT ->
+                        operation.getCheckpoint().getLast()
+                                ? next.setCopy(Copy.COMPLETE).build()
+                                : work;
+                    case RESTORE_CHECKPOINT ->
+                        next.setCopy(Copy.RESTORED).clearError().build();
+                    default -> null;
+                };
+            case FAILED -> {
+                if (operation.hasRestoreCheckpoint()) {
+                    next.setRetryAt(
+                            ProtoTimes.timestamp(now.plusSeconds(Math.min(work.getAttempt() + 1, RETRY_SECONDS_MAX))));
+                }
+                // The volume's next checkpoint deletes one that could not be discarded.
+                yield work.getOptional() || operation.hasDiscardCheckpoint()
+                        ? null
+                        : next.setError(report.getError().isEmpty() ? "unknown error" : report.getError())
+                                .build();
+            }
+            case RUNNING, UNRECOGNIZED -> work;
+        };
+    }
+}

@@ -1,0 +1,172 @@
+package io.skep.api.swarm;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonIn;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.json.ServiceJson;
+import io.skep.api.volume.VolumeSurveyor;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.update.UpdateText;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.Command;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StartStackUpdate;
+import io.skep.wire.VolumeSurvey;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Starts, undoes and lists the safe updates of stacks. */
+public final class StackUpdateEndpoints {
+    private static final int SERVICES_MAX = 200;
+
+    private final ClusterProvider clusterProvider;
+    private final VolumeSurveyor surveyor;
+
+    public StackUpdateEndpoints(ClusterProvider clusterProvider, VolumeSurveyor surveyor) {
+        this.clusterProvider = clusterProvider;
+        this.surveyor = surveyor;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/stack-updates", this::list);
+        router.add("GET", "/skep/stack-updates/{id}", call -> reply(200, call.path("id")));
+        router.add("POST", "/skep/stacks/{name}/updates", this::start);
+        router.add("POST", "/skep/stacks/{name}/rollback", this::rollBack);
+        router.add("POST", "/skep/stacks/{name}/cancel", this::cancel);
+    }
+
+    private Reply list(Call call) {
+        ClusterState state = clusterProvider.cluster().read();
+        List<StackUpdate> updates = call.query("stack").isEmpty()
+                ? state.stackUpdates().values().stream()
+                        .sorted(Comparator.comparingLong((StackUpdate update) ->
+                                        update.getMeta().getCreatedAt().getSeconds())
+                                .thenComparingLong(StackUpdate::getNumber))
+                        .toList()
+                : StackUpdates.history(state, call.query("stack"));
+        return Reply.json(JsonOut.array(updates.reversed(), (out, update) -> write(out, state, update)));
+    }
+
+    private Reply start(Call call) throws InterruptedException {
+        JsonIn in = call.json();
+        if (in.objects("Services").size() + in.texts("RemoveServices").size() > SERVICES_MAX) {
+            throw new ApiException(400, "a safe update changes at most " + SERVICES_MAX + " services; split the stack");
+        }
+        StartStackUpdate.Builder request = StartStackUpdate.newBuilder()
+                .setOrigin(in.text("Origin"))
+                .setKey(in.text("Key"))
+                .addAllRemoveServices(in.texts("RemoveServices"));
+        request.getTimeoutBuilder().setSeconds(in.number("TimeoutSeconds"));
+        ClusterState state = clusterProvider.cluster().read();
+        VolumeSurvey survey = VolumeSurvey.getDefaultInstance();
+        for (JsonIn service : in.objects("Services")) {
+            ServiceSpec.Builder spec = ServiceJson.readSpec(service.object("Spec"), call.version()).toBuilder();
+            Service current = Objects.requireNonNullElse(
+                    state.services().byName(spec.getAnnotations().getName()), Service.getDefaultInstance());
+            resolve(state, spec, current, service.text("RegistryAuth"));
+            request.addServices(spec);
+            survey = merged(
+                    survey, surveyor.forService(current.getId(), spec.build()).survey());
+        }
+        VolumeSurvey complete = survey;
+        return reply(
+                201,
+                clusterProvider
+                        .execute(command ->
+                                change(call, command.setVolumeSurvey(complete)).setStart(request))
+                        .getId());
+    }
+
+    /** As in a service update, networks may be named, and a service keeps its credentials unless it gets new ones. */
+    private static void resolve(ClusterState state, ServiceSpec.Builder spec, Service current, String registryAuth) {
+        Stream.concat(spec.getNetworksBuilderList().stream(), spec.getTaskBuilder().getNetworksBuilderList().stream())
+                .forEach(network -> network.setTarget(ObjectLookup.find(state, Kind.NETWORK, network.getTarget())
+                        .getId()));
+        String auth = registryAuth.isEmpty()
+                ? current.getSpec().getTask().getContainer().getPullOptions().getRegistryAuth()
+                : registryAuth;
+        if (!auth.isEmpty()) {
+            spec.getTaskBuilder().getContainerBuilder().getPullOptionsBuilder().setRegistryAuth(auth);
+        }
+    }
+
+    /** Services that share a volume report the same copies, which must not count twice. */
+    private static VolumeSurvey merged(VolumeSurvey one, VolumeSurvey other) {
+        VolumeSurvey both = one.toBuilder().mergeFrom(other).build();
+        return VolumeSurvey.newBuilder()
+                .addAllNodeIds(new LinkedHashSet<>(both.getNodeIdsList()))
+                .addAllCopies(new LinkedHashSet<>(both.getCopiesList()))
+                .addAllPaths(new LinkedHashSet<>(both.getPathsList()))
+                .build();
+    }
+
+    private Reply rollBack(Call call) {
+        long timeoutSeconds = call.json().number("TimeoutSeconds");
+        return reply(
+                201,
+                clusterProvider
+                        .execute(command -> change(call, command)
+                                .getRollBackBuilder()
+                                .getTimeoutBuilder()
+                                .setSeconds(timeoutSeconds))
+                        .getId());
+    }
+
+    private Reply cancel(Call call) {
+        boolean abandon = call.strictFlag("abandon");
+        return reply(
+                200,
+                clusterProvider
+                        .execute(command ->
+                                change(call, command).getCancelBuilder().setForce(abandon))
+                        .getId());
+    }
+
+    private static ChangeStackUpdate.Builder change(Call call, Command.Builder command) {
+        return command.getChangeStackUpdateBuilder().setStack(call.path("name"));
+    }
+
+    private Reply reply(int status, String id) {
+        ClusterState state = clusterProvider.cluster().read();
+        StackUpdate update = Lookups.require(state, Kind.STACK_UPDATE, id);
+        return Reply.json(status, JsonOut.object(out -> write(out, state, update)));
+    }
+
+    private static void write(JsonOut out, ClusterState state, StackUpdate update) {
+        out.text("ID", update.getId());
+        out.text("Stack", update.getStack());
+        out.text("Origin", update.getRequest().getOrigin());
+        out.text("Key", update.getRequest().getKey());
+        out.text("Undoes", update.getUndoes());
+        out.text("User", update.getCaller().getName());
+        out.text("Phase", update.getPhase().name().toLowerCase(Locale.ROOT));
+        out.text("Status", UpdateText.status(update));
+        out.texts("Details", UpdateText.details(state, update));
+        out.flag("Finished", update.hasFinishedAt());
+        out.flag("ProtectsData", update.getProtectsData());
+        out.time("StartedAt", update.getMeta().getCreatedAt());
+        out.text("FinishedAt", update.hasFinishedAt() ? JsonOut.timeText(update.getFinishedAt()) : "");
+        out.texts("Services", update.getServicesList());
+        out.texts("Volumes", update.getVolumesList());
+        out.texts("KeptVolumes", UpdateText.keptVolumes(update));
+        out.flag("CanRollBackData", StackUpdates.hasCopies(update));
+        out.text("Error", update.getError());
+        out.text("RestartError", update.getRestartError());
+        out.text("FailedService", update.getFailedService());
+        out.text("FailedTask", update.getFailedTaskId());
+    }
+}

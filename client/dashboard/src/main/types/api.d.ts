@@ -134,7 +134,7 @@ declare namespace Api {
   interface Finding {
     Severity: 'critical' | 'warning';
     Kind: string;
-    ObjectType: 'node' | 'service' | 'volume' | '';
+    ObjectType: 'node' | 'service' | 'volume' | 'stack' | '';
     ID: string;
     Name: string;
     Message: string;
@@ -296,5 +296,62 @@ declare namespace Api {
     Fingerprint: string;
     Changes: StackChange[];
     Diagnostics: { Severity: 'note' | 'unsupported' | 'error'; Location: string; Key: string; Message: string }[];
+  }
+
+  interface WatchedService {
+    ID: string;
+    Name: string;
+    Policy: string;
+    Window: string;
+    Image: string;
+    Available: string;
+    State: string;
+    Detail: string;
+    DueAt?: string;
+    CheckedAt?: string;
+  }
+
+  interface StackUpdate {
+    ID: string;
+    Stack: string;
+    Origin: string;
+    Undoes: string;
+    Phase: string;
+    Status: string;
+    Finished: boolean;
+    StartedAt: string;
+    Error: string;
+  }
+
+  interface FollowedStack {
+    Name: string;
+    URL: string;
+    Branch: string;
+    Path: string;
+    Owner: string;
+    State: string;
+    Error: string;
+    AppliedCommit: string;
+    Drift: string[];
+    Deployments: GitDeployment[];
+  }
+
+  interface GitDeployment {
+    Number: number;
+    Commit: string;
+    Subject: string;
+    State: string;
+    StartedAt?: string;
+    Error: string;
+    Log?: string;
+  }
+
+  interface NotificationChannel {
+    Name: string;
+    Type: string;
+    Target: string;
+    Pending: number;
+    LastSent: string;
+    Error: string;
   }
 }

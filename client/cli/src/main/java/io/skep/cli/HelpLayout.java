@@ -9,7 +9,8 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 final class HelpLayout {
     private static final int NAME_COLUMN_WIDTH = 14;
     private static final List<Section> SECTIONS = List.of(
-            new Section("Deploy applications", List.of("stack", "job", "secret", "config", "registry", "proxy")),
+            new Section(
+                    "Deploy applications", List.of("stack", "update", "job", "secret", "config", "registry", "proxy")),
             new Section(
                     "Monitor and troubleshoot",
                     List.of("status", "why", "notify", "top", "dashboard", "net", "doctor")),

@@ -25,6 +25,7 @@ import io.skep.cli.stack.StackCommand;
 import io.skep.cli.status.StatusCommand;
 import io.skep.cli.status.TopCommand;
 import io.skep.cli.status.WhyCommand;
+import io.skep.cli.update.ImageUpdateCommand;
 import io.skep.cli.volume.VolumeCommand;
 import io.skep.http.ApiExchange;
 import java.io.IOException;
@@ -137,6 +138,7 @@ public final class Main implements Runnable {
         all.put("status", () -> new CommandLine(new StatusCommand(terminal)));
         all.put("top", () -> new CommandLine(new TopCommand(raw)));
         all.put("stack", () -> StackCommand.commandLine(terminal));
+        all.put("update", () -> ImageUpdateCommand.commandLine(terminal));
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
         all.put("why", () -> new CommandLine(new WhyCommand(terminal)));
         all.put("dashboard", () -> DashboardCommand.commandLine(terminal, System.in));

@@ -49,6 +49,7 @@ class CommandTreeTest {
             "down",
             "job logs",
             "job run",
+            "update run",
             "net rotate-keys",
             "registry up",
             "registry down",

@@ -176,11 +176,6 @@ public final class ImageDistribution {
         }
     }
 
-    /** Returns the registry client, for queries that must bypass the caches and other nodes. */
-    public DistributionClient client() {
-        return registries;
-    }
-
     /** Resolves a name in its registry. */
     public Description describe(String name, String registryAuth) throws InterruptedException {
         Reference reference = ImageNames.parseOrLatest(name);

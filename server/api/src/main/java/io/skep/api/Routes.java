@@ -39,6 +39,7 @@ import io.skep.api.status.StatusEndpoints;
 import io.skep.api.status.UsageEndpoints;
 import io.skep.api.swarm.BalanceEndpoints;
 import io.skep.api.swarm.FloatingAddressEndpoints;
+import io.skep.api.swarm.ImageUpdateEndpoints;
 import io.skep.api.swarm.JobEndpoints;
 import io.skep.api.swarm.NetworkEndpoints;
 import io.skep.api.swarm.NodeEndpoints;
@@ -97,6 +98,7 @@ public final class Routes {
         new FileTreeEndpoints(node, _ -> true).addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
+        new ImageUpdateEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(
                         new ClusterProvider(node),
@@ -155,6 +157,7 @@ public final class Routes {
                 .addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
+        new ImageUpdateEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(
                         new ClusterProvider(seen),

@@ -25,6 +25,7 @@ import io.skep.engine.EngineSettings;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.SyslogForwarder;
 import io.skep.follow.FollowRunner;
+import io.skep.imageupdate.ImageUpdateRunner;
 import io.skep.linux.HostCertificates;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
@@ -203,10 +204,12 @@ final class Daemon {
             backups.check(ManagerBackupCluster.ifLeader(node, engine));
         });
         CertificateRunner proxyCertificates = register("proxy certificates", new CertificateRunner());
-        schedule(
-                CertificateRunner.PERIOD,
-                () -> proxyCertificates.check(
-                        node.cluster(), () -> node.status().nodeId()));
+        ImageUpdateRunner imageUpdates = register(
+                "image updates", new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));
+        schedule(CertificateRunner.PERIOD, () -> {
+            proxyCertificates.check(node.cluster(), () -> node.status().nodeId());
+            imageUpdates.check(node.cluster(), () -> node.status().nodeId());
+        });
         if (configuration.metrics().isPresent()) {
             Configuration.Metrics metrics = configuration.metrics().get();
             serveMetrics(

@@ -8,6 +8,7 @@ import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.FollowFindings;
+import io.skep.control.explain.ImageUpdateFindings;
 import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
@@ -41,6 +42,7 @@ public final class ClusterFindings {
         findings.addAll(backups(state, visible, administrator, now));
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));
+        findings.addAll(ImageUpdateFindings.of(state, visible, now));
         findings.addAll(failingChannels(visible));
         return findings;
     }

@@ -38,6 +38,8 @@ const VIEWS = new Map([
   ['https', { section: 'https', load: () => import('./views/https.js') }],
   ['registry', { section: 'registry', load: () => import('./views/registry.js') }],
   ['resources', { section: 'resources', load: () => import('./views/resources.js') }],
+  ['updates', { section: 'updates', load: () => import('./views/updates.js') }],
+  ['notifications', { section: 'notifications', load: () => import('./views/notifications.js') }],
   ['events', { section: 'events', load: () => import('./views/events.js') }],
 ]);
 

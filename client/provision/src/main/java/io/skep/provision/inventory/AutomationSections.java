@@ -102,7 +102,6 @@ public record AutomationSections(
                 .text("path", "Path")
                 .seconds("interval", "IntervalSeconds")
                 .seconds("timeout", "TimeoutSeconds")
-                .value("prune", "Prune", value -> flag(value, "prune"))
                 .value("safe", "NoSafe", value -> !flag(value, "safe"))
                 .text("username", "Username")
                 .lineFile("token-file", "Token")

@@ -16,6 +16,7 @@ import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
+import io.skep.wire.UpdateImageWatches;
 import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
 import java.util.List;
@@ -99,6 +100,7 @@ public final class CommandPolicy {
             case CHANGE_STACK_UPDATE ->
                 StackUpdatePolicy.denial(
                         state, rights, command.getChangeStackUpdate().getStack());
+            case UPDATE_IMAGE_WATCHES -> imageUpdates(command.getUpdateImageWatches());
             case ROTATE_DATA -> rotate(command.getRotateData());
             case UPDATE_FOLLOWED_STACKS -> {
                 String reason = FollowPolicy.denial(rights, command.getUpdateFollowedStacks());
@@ -138,6 +140,14 @@ public final class CommandPolicy {
             }
         }
         return null;
+    }
+
+    /** The handler checks each service as for an update. */
+    private @Nullable Denial imageUpdates(UpdateImageWatches change) {
+        return change.hasRequestCheck()
+                        || (change.hasInstall() && !change.getInstall().getAutomatic())
+                ? null
+                : denied("it requires the admin role");
     }
 
     private @Nullable Denial registry(UpdateRegistry change) {

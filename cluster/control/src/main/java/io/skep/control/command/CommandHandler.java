@@ -3,6 +3,7 @@ package io.skep.control.command;
 import io.skep.control.balance.BalanceCommands;
 import io.skep.control.certificate.ProxyCertificateCommands;
 import io.skep.control.cluster.NodeLiveness;
+import io.skep.control.image.ImageWatches;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
@@ -79,8 +80,12 @@ public final class CommandHandler {
 
     private CommandResult dispatch(Transaction transaction, Instant now, Command command) {
         return switch (command.getKindCase()) {
-            case CREATE_SERVICE -> services.create(transaction, now, command.getCreateService());
-            case UPDATE_SERVICE -> services.update(transaction, now, command.getUpdateService());
+            case CREATE_SERVICE ->
+                ImageWatches.tracking(
+                        transaction, command, () -> services.create(transaction, now, command.getCreateService()));
+            case UPDATE_SERVICE ->
+                ImageWatches.tracking(
+                        transaction, command, () -> services.update(transaction, now, command.getUpdateService()));
             case REMOVE_SERVICE -> services.remove(transaction, command.getRemoveService());
             case RUN_JOB -> JobCommands.run(transaction, now, command.getRunJob());
             case UPDATE_NODE -> nodes.update(transaction, command.getUpdateNode());
@@ -121,7 +126,7 @@ public final class CommandHandler {
                 DashboardLoginCommands.update(transaction, now, command.getUpdateDashboardLogins());
             case UPDATE_NOTIFICATIONS -> NotificationCommands.execute(transaction, now, command);
             case CHANGE_STACK_UPDATE -> stackUpdates.execute(transaction, now, command);
-            case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command);
+            case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command, stackUpdates);
             case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
             case KIND_NOT_SET ->
                 throw new CommandException(

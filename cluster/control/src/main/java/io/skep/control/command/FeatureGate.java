@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.MountLabels;
+import io.skep.common.UpdatedImages;
 import io.skep.control.alias.ServiceAliases;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.job.JobSchedule;
@@ -264,7 +265,12 @@ public final class FeatureGate {
     private static @Nullable Feature of(ServiceSpec spec, @Nullable Service current) {
         HostOptions options = HostOptionResolver.requested(spec, current);
         // The highest level first.
-        for (String label : List.of(ServiceAliases.LABEL, MountLabels.VOLUMES, MountLabels.BINDS, BackupMounts.LABEL)) {
+        for (String label : List.of(
+                ServiceAliases.LABEL,
+                UpdatedImages.LABEL,
+                MountLabels.VOLUMES,
+                MountLabels.BINDS,
+                BackupMounts.LABEL)) {
             if (spec.getAnnotations().containsLabels(label)) {
                 return new Feature("the label " + label, FeatureLevel.APPLICATIONS);
             }

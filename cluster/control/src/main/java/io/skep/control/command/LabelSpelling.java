@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.EditDistance;
+import io.skep.common.UpdatedImages;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.HostOptionLabel;
@@ -31,6 +32,7 @@ final class LabelSpelling {
                             MoveLabels.REBALANCE,
                             PREFIX + "safe-update",
                             PREFIX + "depends-on",
+                            UpdatedImages.LABEL,
                             PREFIX + "schedule",
                             SCHEDULE + "timezone",
                             SCHEDULE + "overlap",

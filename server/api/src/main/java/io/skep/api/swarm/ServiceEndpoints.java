@@ -11,8 +11,10 @@ import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.backup.mount.MountCoverage;
+import io.skep.common.UpdatedImages;
 import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
+import io.skep.control.image.WatchedService;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.volume.VolumeWarnings;
@@ -176,7 +178,9 @@ public final class ServiceEndpoints {
         };
         Service current = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
         String auth = call.header(REGISTRY_AUTH);
-        ServiceSpec wanted = withNetworkIds(read);
+        List<String> warnings = new ArrayList<>();
+        ServiceSpec wanted = withNetworkIds(
+                rollback == UpdateServiceRequest.Rollback.NONE ? withUpdatedImage(read, current, warnings) : read);
         ServiceSpec spec = auth != null && !auth.isEmpty()
                 ? withAuth(wanted, auth)
                 : withAuthOf(wanted, current, call.query("registryAuthFrom"));
@@ -189,7 +193,22 @@ public final class ServiceEndpoints {
                         .setServiceVersion(Version.newBuilder().setIndex(version))
                         .setSpec(spec)
                         .setRollback(rollback)));
-        return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings(before, current.getId()))));
+        warnings.addAll(warnings(before, current.getId()));
+        return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings)));
+    }
+
+    /** Keeps {@code docker stack deploy} from undoing an automatic update, or repeating a failed one. */
+    private ServiceSpec withUpdatedImage(ServiceSpec spec, Service current, List<String> warnings) {
+        WatchedService watched = WatchedService.of(clusterProvider.cluster().localState(), current.getId());
+        if (watched == null || !watched.isStaleDeployment(spec)) {
+            return spec;
+        }
+        warnings.add("service " + watched.name() + " keeps the image " + UpdatedImages.shortName(watched.image())
+                + ", because the requested one is older or was rolled back; to deploy it anyway, remove the label "
+                + UpdatedImages.LABEL);
+        ServiceSpec.Builder kept = spec.toBuilder();
+        kept.getTaskBuilder().getContainerBuilder().setImage(watched.image());
+        return kept.build();
     }
 
     private List<String> warnings(ClusterState before, String serviceId) {

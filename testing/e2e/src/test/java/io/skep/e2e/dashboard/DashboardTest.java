@@ -406,6 +406,44 @@ class DashboardTest {
     }
 
     @Test
+    @Order(9)
+    void showsUpdatesFollowedStacksAndNotifications() {
+        String image = "localhost:5000/wiki:1.0.";
+        docker("tag", "bb:1", image + "0");
+        docker("commit", docker("create", "bb:1", "true").strip(), image + "1");
+        docker("push", "--all-tags", "localhost:5000/wiki");
+        createService("wiki", "--label=io.skep.update=notify", "--replicas=0", image + "0");
+        manager.skep(
+                        "stack",
+                        "follow",
+                        "--detach",
+                        "notes",
+                        "file://" + lab.state().resolve("missing.git"))
+                .expect();
+        browser.press("Updates");
+        browser.awaitTextIn("[aria-label='Image updates']", "1.0.1", "available");
+        browser.press("Update");
+        confirm("Update");
+        browser.awaitText("service wiki", "succeeded", "unreachable");
+        audit.check("updates");
+        browser.press("notes");
+        browser.awaitText("No services yet", "missing.git");
+        browser.press("Sync");
+        confirm("Sync");
+        audit.check("followed-stack");
+
+        manager.skep("notify", "add", "phone", "ntfy", "http://localhost:1/home")
+                .expect();
+        browser.press("Notifications");
+        browser.awaitText("phone ntfy");
+        audit.check("notifications");
+        browser.press("Test");
+        browser.press("Test");
+        browser.awaitTextIn("dialog [role=alert]", "refused");
+        browser.type(Browser.ESCAPE);
+    }
+
+    @Test
     @Order(10)
     void viewerSeesWhyButtonsAreDisabled() throws IOException {
         post("/skep/access", "{'Grant': {'Subject': 'socket:wall', 'Role': 'viewer'}}");

@@ -152,12 +152,14 @@ export const serviceActions = (service) => [
 /**
  * @param {string} name
  * @param {Api.Service[]} services
+ * @param {boolean} followed whether the next commit would deploy it again
  * @returns {Action}
  */
-export const removeStack = (name, services) => ({
+export const removeStack = (name, services, followed) => ({
   label: 'Remove',
   subject: name,
   permission: `stack rm ${name}`,
+  unavailable: followed && `To remove this stack, first run skep stack unfollow ${name}`,
   destructive: true,
   preview: () => h('p', {},
     `Removes ${services.map((service) => service.Spec.Name).sort().join(', ')}, and the stack's networks, secrets and configs. Named volumes are kept.`),

@@ -23,6 +23,8 @@ const SECTIONS = [
   { name: 'https', label: 'HTTPS' },
   { name: 'registry', label: 'Registry' },
   { name: 'resources', label: 'Resources' },
+  { name: 'updates', label: 'Updates' },
+  { name: 'notifications', label: 'Notifications' },
   { name: 'events', label: 'Events' },
 ];
 

@@ -1,0 +1,27 @@
+package io.skep.common;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class UpdatedImagesTest {
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # policy, declared before, declared, running, kept
+            patch,  app:1.2.3, app:1.2.3, app:1.2.7@sha256:a, true
+            notify, app:1.2.3, app:1.2.3, app:1.3.0@sha256:a, true
+            patch,  app:1.2.3, app:1.2.4, app:1.2.7@sha256:a, true
+            digest, docker.io/library/app, docker.io/library/app, app:latest@sha256:a, true
+            notify, app,       app,       app:latest@sha256:a, false
+            patch,  app:1.2.3, app:1.2.2, app:1.2.7@sha256:a, false
+            patch,  app:1.2.3, app:2.0.0, app:1.2.7@sha256:a, false
+            patch,  app:1.2.3, app:1.2.3, other:1.2.7,        false
+            patch,  '',        app:1.2.3, '',                 false
+            '',     app:1.2.3, app:1.2.3, app:1.2.7@sha256:a, false
+            """)
+    void aDeploymentKeepsUpdatesUnlessTheFileAsksForAnotherImage(
+            String policy, String before, String declared, String running, boolean kept) {
+        assertThat(UpdatedImages.keeps(policy, before, declared, running)).isEqualTo(kept);
+    }
+}

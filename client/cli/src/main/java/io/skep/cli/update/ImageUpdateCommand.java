@@ -1,0 +1,65 @@
+package io.skep.cli.update;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.PollLoop;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep update}: lists and installs newer images. */
+@Command(
+        name = "update",
+        description = {
+            "List and install newer images.",
+            "The label io.skep.update selects the services, and how far each may go."
+        },
+        synopsisSubcommandLabel = "COMMAND",
+        footer = "skep update ls",
+        mixinStandardHelpOptions = true)
+public final class ImageUpdateCommand implements Runnable {
+    static final String PATH = "/skep/updates";
+    static final String HISTORY_PATH = "/skep/stack-updates";
+    static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(200), 5);
+    private static final int CHECK_POLLS_MAX = 600;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private ImageUpdateCommand() {}
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new ImageUpdateCommand())
+                .addSubcommand(new ImageUpdateListCommand(terminal))
+                .addSubcommand(new ImageUpdateRunCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+
+    /** Has the leader query the registries, and returns the named services, or all if there are no names. */
+    static List<JsonView> check(ApiClient api, List<String> names) throws IOException, InterruptedException {
+        List<String> ids = api.post(PATH + "/check", Map.of("Services", names)).strings("IDs");
+        return POLL.until(polls -> {
+            List<JsonView> services = api.get(PATH).list("Services").stream()
+                    .filter(service -> ids.isEmpty() || ids.contains(service.text("ID")))
+                    .toList();
+            if (services.stream().noneMatch(service -> service.text("State").equals("checking"))) {
+                return Optional.of(services);
+            }
+            if (polls == CHECK_POLLS_MAX) {
+                throw new IOException("the registries are slow to respond; see \"skep update ls\" later");
+            }
+            return Optional.empty();
+        });
+    }
+}

@@ -1,0 +1,131 @@
+package io.skep.cli.update;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
+import io.skep.common.UpdatedImages;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep update ls}: lists the available images, and the history of safe updates. */
+@Command(
+        name = "ls",
+        description = {
+            "List available images and recent updates.",
+            "The history includes all safe updates, also those from git and skep stack deploy --safe. Times are in UTC."
+        },
+        footer = {"skep update ls", "skep update ls --check"},
+        mixinStandardHelpOptions = true)
+final class ImageUpdateListCommand implements Callable<Integer> {
+    private static final int HISTORY_DEFAULT = 10;
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Option(names = "--check", description = "Query the registries first; updates that are due then start")
+    private boolean check;
+
+    @Option(
+            names = {"-a", "--all"},
+            description = "Show the whole history, not only the last " + HISTORY_DEFAULT + " updates")
+    private boolean all;
+
+    ImageUpdateListCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        List<JsonView> services = check
+                ? ImageUpdateCommand.check(daemon.api(), List.of())
+                : daemon.api().get(ImageUpdateCommand.PATH).list("Services");
+        List<JsonView> history = daemon.api().list(ImageUpdateCommand.HISTORY_PATH).stream()
+                .limit(all ? Long.MAX_VALUE : HISTORY_DEFAULT)
+                .toList();
+        if (format.isJson()) {
+            terminal.printJson(new TreeMap<>(Map.of(
+                    "Services",
+                    services.stream().map(JsonView::fields).toList(),
+                    "History",
+                    history.stream().map(JsonView::fields).toList())));
+            return CommandLine.ExitCode.OK;
+        }
+        if (services.isEmpty()) {
+            terminal.out().println("No service has the label " + UpdatedImages.LABEL + ".");
+        } else {
+            print(
+                    List.of("SERVICE", "POLICY", "IMAGE", "AVAILABLE", "CHECKED", "STATE"),
+                    services.stream().map(ImageUpdateListCommand::service));
+        }
+        if (!history.isEmpty()) {
+            terminal.out().println();
+            print(
+                    List.of("STARTED", "STACK", "UPDATE TO", "RESULT"),
+                    history.stream().map(ImageUpdateListCommand::update));
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private void print(List<String> heading, Stream<List<String>> rows) {
+        TextTable.lines(Stream.concat(Stream.of(heading), rows)
+                        .map(row -> row.stream()
+                                .map(cell -> cell.isEmpty() ? "-" : JsonFields.printable(cell))
+                                .toList())
+                        .toList())
+                .forEach(terminal.out()::println);
+    }
+
+    private static List<String> service(JsonView service) {
+        String image = service.text("Image");
+        String available = service.text("Available");
+        String version = available.isEmpty()
+                ? ""
+                : UpdatedImages.tag(available) + (UpdatedImages.isSameTag(available, image) ? " (new digest)" : "");
+        String state = service.text("State") + (service.has("DueAt") ? " until " + time(service.text("DueAt")) : "");
+        return List.of(
+                service.text("Name"),
+                service.text("Policy"),
+                image.split("@", 2)[0],
+                version,
+                time(service.text("CheckedAt")),
+                withCause(state, service.text("Detail")));
+    }
+
+    private static List<String> update(JsonView update) {
+        return List.of(
+                time(update.text("StartedAt")),
+                update.text("Stack"),
+                update.text("Undoes").isEmpty() ? update.text("Origin") : "the previous version",
+                withCause(update.text("Phase").replace('_', ' '), update.text("Error")));
+    }
+
+    private static String withCause(String state, String cause) {
+        return cause.isEmpty() ? state : state + ": " + cause;
+    }
+
+    private static String time(String instant) {
+        return instant.isEmpty() ? "" : TIME.format(Instant.parse(instant));
+    }
+}

@@ -1,0 +1,5 @@
+/** {@code skep update}: automatic image updates. */
+@NullMarked
+package io.skep.cli.update;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,129 @@
+package io.skep.control.explain;
+
+import io.skep.common.UpdatedImages;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.image.UpdateOutlook;
+import io.skep.control.image.WatchedService;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ImageCheck;
+import io.skep.wire.Service;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Reports available images, and checks and updates that cannot proceed. A safe update reports its own failure. */
+public final class ImageUpdateFindings {
+    private static final int OUTAGES_TOLERATED = 2;
+
+    private ImageUpdateFindings() {}
+
+    public static List<StatusFinding> of(ClusterState state, ClusterState visible, Instant now) {
+        List<StatusFinding> findings = new ArrayList<>();
+        Map<String, String> outages = new TreeMap<>();
+        for (WatchedService watched : WatchedService.all(state)) {
+            if (visible.services().get(watched.id()) == null) {
+                continue;
+            }
+            ImageCheck check = watched.watch().getCheck();
+            if (check.getOutages() > OUTAGES_TOLERATED) {
+                outages.putIfAbsent(UpdatedImages.registry(check.getImage()), check.getError());
+            } else if (check.getOutages() == 0) {
+                of(watched, UpdateOutlook.ofLastCheck(watched, now)).ifPresent(findings::add);
+            }
+        }
+        for (Service service : visible.services().values()) {
+            // An earlier release stored the label, or a rollback created the service again.
+            if (service.getSpec().getAnnotations().containsLabels(UpdatedImages.LABEL)
+                    && state.imageWatches().get(service.getId()) == null) {
+                findings.add(notice(
+                                Subject.of(service),
+                                "the label " + UpdatedImages.LABEL + " is not in effect",
+                                new Hint(
+                                        "check its value, and confirm it with any update",
+                                        "docker service update " + DisplayFormat.serviceName(service)))
+                        .withKey("inactive"));
+            }
+        }
+        outages.forEach((registry, error) -> findings.add(new StatusFinding(
+                        Severity.WARNING,
+                        Category.IMAGE,
+                        Subject.CLUSTER,
+                        "failed to check " + registry + " for newer images",
+                        List.of(error),
+                        List.of(new Hint(
+                                "check that the managers reach the registry; if it limits requests, log in or raise "
+                                        + UpdatedImages.LABEL + ".interval",
+                                "skep update ls --check")))
+                .withKey(registry)));
+        return findings;
+    }
+
+    private static Optional<StatusFinding> of(WatchedService watched, UpdateOutlook outlook) {
+        Subject subject = Subject.of(watched.service());
+        String image = UpdatedImages.shortName(outlook.image());
+        String run = "skep update run " + watched.name();
+        String rejection = watched.watch().getRejection();
+        return Optional.ofNullable(
+                switch (outlook.state()) {
+                    case CHECKING, CURRENT, UPDATING -> null;
+                    case AVAILABLE ->
+                        notice(subject, image + " is available", new Hint("install it", run))
+                                .withKey(image);
+                    case UNSUITABLE ->
+                        notice(
+                                        subject,
+                                        image + " is skipped: " + outlook.detail(),
+                                        new Hint(
+                                                "wait for the publisher, or keep the service off those nodes with a constraint",
+                                                ""))
+                                .withKey("platforms " + image);
+                    case SKIPPED ->
+                        notice(
+                                        subject,
+                                        image + " is skipped: " + outlook.detail(),
+                                        new Hint("wait for the next version, or try this one again", run + " --retry"))
+                                .withKey("skipped")
+                                .silent();
+                    case WAITING, DUE ->
+                        rejection.isEmpty()
+                                ? null
+                                : warning(
+                                                subject,
+                                                "cannot be updated to " + image,
+                                                rejection,
+                                                new Hint("fix the cause, then update it", run))
+                                        .withKey("rejected");
+                    case ERROR ->
+                        warning(subject, "failed to check for a newer image", outlook.detail(), checkHint(watched))
+                                .withKey("check");
+                });
+    }
+
+    private static Hint checkHint(WatchedService watched) {
+        if (watched.ownerDenial() == null) {
+            return new Hint(
+                    "check the image's name; for a private one, run docker login and store the login",
+                    "docker service update --with-registry-auth " + watched.name());
+        }
+        return new Hint(
+                "restore the permissions of the user who set the label, or set it again yourself",
+                "docker service update --label-rm " + UpdatedImages.LABEL + " " + watched.name()
+                        + "\ndocker service update --label-add " + UpdatedImages.LABEL + "="
+                        + watched.policy().mode() + " " + watched.name());
+    }
+
+    private static StatusFinding notice(Subject subject, String message, Hint hint) {
+        return new StatusFinding(Severity.NOTICE, Category.IMAGE, subject, message, hint);
+    }
+
+    private static StatusFinding warning(Subject subject, String message, String cause, Hint hint) {
+        return new StatusFinding(Severity.WARNING, Category.IMAGE, subject, message, List.of(cause), List.of(hint));
+    }
+}

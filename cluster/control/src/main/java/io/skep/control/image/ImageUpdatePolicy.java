@@ -1,0 +1,152 @@
+package io.skep.control.image;
+
+import io.skep.common.DurationText;
+import io.skep.common.ReferenceGrammar;
+import io.skep.common.UpdatedImages;
+import io.skep.common.VersionTag;
+import io.skep.control.job.JobSchedule;
+import io.skep.control.model.InvalidLabel;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
+import io.skep.wire.ImageCandidate;
+import io.skep.wire.ServiceSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A service's {@code io.skep.update} labels, completed by the cluster's defaults.
+ *
+ * @param mode {@code notify}, {@code digest}, {@code patch} or {@code minor}
+ * @param window null if an update may start at any time
+ */
+public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Duration minAge, Duration interval) {
+    private static final String LABEL = UpdatedImages.LABEL;
+    private static final String PREFIX = LABEL + ".";
+    private static final List<String> SETTINGS = List.of("window", "timezone", "min-age", "interval");
+    private static final Duration INTERVAL_MIN = Duration.ofMinutes(1);
+
+    /** Returns the labels of a spec that belong to the policy. */
+    public static Map<String, String> labels(ServiceSpec spec) {
+        Map<String, String> labels = new TreeMap<>();
+        spec.getAnnotations().getLabelsMap().forEach((key, value) -> {
+            if (key.equals(LABEL) || key.startsWith(PREFIX)) {
+                labels.put(key, value);
+            }
+        });
+        return labels;
+    }
+
+    /**
+     * Reads a spec; returns null if it has no policy.
+     *
+     * @throws CommandException if a label is invalid, or does not suit the image
+     */
+    public static @Nullable ImageUpdatePolicy parse(ClusterState state, ServiceSpec spec) {
+        Map<String, String> labels = labels(spec);
+        String value = labels.remove(LABEL);
+        if (value == null) {
+            return null;
+        }
+        String mode = value.strip().toLowerCase(Locale.ROOT);
+        if (!mode.equals("notify") && !UpdatedImages.isAutomatic(mode)) {
+            throw InvalidLabel.of(LABEL, value, "expected notify, digest, patch or minor");
+        }
+        String image = spec.getTask().getContainer().getImage();
+        String tag = UpdatedImages.tag(image);
+        if (tag.isEmpty() || image.startsWith("sha256:") || !ReferenceGrammar.isValid(image)) {
+            throw InvalidLabel.of(LABEL, value, "the image has no tag to follow; name it as REPOSITORY:TAG");
+        }
+        if (mode.matches("patch|minor") && VersionTag.parse(tag).isEmpty()) {
+            throw InvalidLabel.of(
+                    LABEL,
+                    value,
+                    "the tag " + tag + " is not a version; use a tag such as 1.2.3, or follow this one with digest");
+        }
+        Map<String, String> settings = new TreeMap<>(defaults(state));
+        labels.forEach((key, text) -> settings.put(key.substring(PREFIX.length()), text));
+        return of(mode, settings);
+    }
+
+    public static Map<String, String> defaults(ClusterState state) {
+        Cluster cluster = state.cluster();
+        return cluster == null ? Map.of() : cluster.getImageUpdateDefaultsMap();
+    }
+
+    /** Throws {@link CommandException} if a default is invalid. */
+    public static void checkDefaults(Map<String, String> defaults) {
+        var _ = of("notify", new TreeMap<>(defaults));
+    }
+
+    private static ImageUpdatePolicy of(String mode, Map<String, String> settings) {
+        settings.forEach((key, value) -> {
+            if (!SETTINGS.contains(key)) {
+                throw InvalidLabel.of(PREFIX + key, value, "the known settings are " + String.join(", ", SETTINGS));
+            }
+        });
+        ZoneId zone = read(settings, "timezone", "UTC", text -> ZoneId.of(JobSchedule.timeZone(text)));
+        return new ImageUpdatePolicy(
+                mode,
+                read(settings, "window", "always", text -> Optional.ofNullable(UpdateWindow.parse(text, zone)))
+                        .orElse(null),
+                read(settings, "min-age", "0", DurationText::parse),
+                read(settings, "interval", "1h", ImageUpdatePolicy::parseInterval));
+    }
+
+    private static Duration parseInterval(String text) {
+        Duration interval = DurationText.parse(text);
+        if (interval.compareTo(INTERVAL_MIN) < 0) {
+            throw new IllegalArgumentException("expected at least 1m");
+        }
+        return interval;
+    }
+
+    private static <T> T read(Map<String, String> settings, String key, String fallback, Function<String, T> parser) {
+        String value = settings.getOrDefault(key, fallback);
+        try {
+            return parser.apply(value.strip());
+        } catch (IllegalArgumentException e) {
+            throw InvalidLabel.of(PREFIX + key, value, String.valueOf(e.getMessage()));
+        }
+    }
+
+    public boolean isAutomatic() {
+        return UpdatedImages.isAutomatic(mode);
+    }
+
+    /** Returns when an image reaches the minimum age. */
+    public Instant matureAt(ImageCandidate candidate) {
+        return ProtoTimes.instant(candidate.getFirstSeen()).plus(minAge);
+    }
+
+    private int fixedNumbers() {
+        return mode.equals("patch") ? 2 : 1;
+    }
+
+    /** Returns whether another tag can succeed this one. With {@code patch}, none can succeed {@code 1.2}. */
+    public boolean hasRange(String tag) {
+        return !mode.equals("digest")
+                && VersionTag.parse(tag)
+                        .filter(version -> version.numbers().size() > fixedNumbers())
+                        .isPresent();
+    }
+
+    /** Selects the successors of a tag that {@link #hasRange}, newest first. */
+    public List<String> successors(String tag, List<String> tags) {
+        VersionTag current = VersionTag.parse(tag).orElseThrow();
+        return tags.stream()
+                .flatMap(each -> VersionTag.parse(each).stream())
+                .filter(each -> each.follows(current, fixedNumbers()))
+                .sorted(VersionTag.ORDER.reversed())
+                .map(VersionTag::text)
+                .toList();
+    }
+}

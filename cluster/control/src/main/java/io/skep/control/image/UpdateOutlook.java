@@ -1,0 +1,145 @@
+package io.skep.control.image;
+
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.wire.ImageCandidate;
+import io.skep.wire.ImageCheck;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.UpdateStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The next step for a watched service.
+ *
+ * @param image the newer image that the state is about, or empty
+ * @param at when a waiting update becomes due, if that is known
+ */
+public record UpdateOutlook(
+        State state, String image, String detail, @Nullable Instant at) {
+    /** Each aborted update sends a notification, so retries are rare. */
+    private static final Duration AFTER_ABORT = Duration.ofHours(20);
+
+    public enum State {
+        CHECKING,
+        CURRENT,
+        /** The policy only notifies. */
+        AVAILABLE,
+        WAITING,
+        DUE,
+        UPDATING,
+        /** The newest image lacks a platform. */
+        UNSUITABLE,
+        /** The newest image was deployed before, and failed or was rolled back. */
+        SKIPPED,
+        /** The check failed. */
+        ERROR
+    }
+
+    private UpdateOutlook(State state, String image, String detail) {
+        this(state, image, detail, null);
+    }
+
+    public static UpdateOutlook of(WatchedService watched, Instant now) {
+        if (StackUpdates.isActive(watched.state(), watched.stack())) {
+            return new UpdateOutlook(State.UPDATING, "", "");
+        }
+        return watched.needsCheck() ? new UpdateOutlook(State.CHECKING, "", "") : ofLastCheck(watched, now);
+    }
+
+    /** Ignores work in progress, so that a finding does not disappear during it. */
+    public static UpdateOutlook ofLastCheck(WatchedService watched, Instant now) {
+        ImageCheck check = watched.watch().getCheck();
+        if (!watched.isChecked()) {
+            return new UpdateOutlook(State.CHECKING, "", "");
+        }
+        if (!check.getError().isEmpty()) {
+            return new UpdateOutlook(State.ERROR, "", check.getError());
+        }
+        if (check.getCandidatesCount() == 0) {
+            return new UpdateOutlook(State.CURRENT, "", "");
+        }
+        List<ImageCandidate> usable = usable(watched, false);
+        if (usable.isEmpty()) {
+            return unusable(watched, check.getCandidates(0));
+        }
+        ImageUpdatePolicy policy = watched.policy();
+        ImageCandidate next = usable.stream()
+                .filter(each -> !policy.matureAt(each).isAfter(now))
+                .findFirst()
+                .orElseGet(() -> Collections.min(usable, Comparator.comparing(policy::matureAt)));
+        if (policy.matureAt(next).isAfter(now)) {
+            return waiting(watched, next.getImage(), "younger than the minimum age", policy.matureAt(next));
+        }
+        return watched.policy().isAutomatic()
+                ? scheduled(watched, next.getImage(), now)
+                : new UpdateOutlook(State.AVAILABLE, next.getImage(), "");
+    }
+
+    /**
+     * Returns the images that can be installed, newest first. Those older than a tried one are left out: each would be
+     * another outage, probably for the same cause.
+     */
+    public static List<ImageCandidate> usable(WatchedService watched, boolean retry) {
+        return !watched.isChecked()
+                ? List.of()
+                : watched.watch().getCheck().getCandidatesList().stream()
+                        .takeWhile(each -> retry || !watched.hasTried(each.getImage()))
+                        .filter(each -> watched.missingPlatforms(each).isEmpty())
+                        .toList();
+    }
+
+    private static UpdateOutlook unusable(WatchedService watched, ImageCandidate newest) {
+        String image = newest.getImage();
+        if (!watched.hasTried(image)) {
+            return new UpdateOutlook(
+                    State.UNSUITABLE,
+                    image,
+                    "not published for " + String.join(", ", watched.missingPlatforms(newest)));
+        }
+        if (StackUpdates.isActive(watched.state(), watched.stack())) {
+            return new UpdateOutlook(State.UPDATING, "", "");
+        }
+        boolean failed = watched.updateTo(image)
+                .filter(update -> update.getPhase() == StackUpdate.Phase.ROLLED_BACK)
+                .isPresent();
+        return new UpdateOutlook(State.SKIPPED, image, failed ? "it failed before" : "it was tried before");
+    }
+
+    private static UpdateOutlook scheduled(WatchedService watched, String image, Instant now) {
+        Service service = watched.service();
+        if (service.getSpec().hasReplicated()
+                && service.getSpec().getReplicated().getReplicas() == 0) {
+            return new UpdateOutlook(State.WAITING, image, "the service is scaled to 0");
+        }
+        UpdateStatus.UpdateState rolling = service.getUpdateStatus().getState();
+        if (rolling == UpdateStatus.UpdateState.UPDATING || rolling == UpdateStatus.UpdateState.ROLLBACK_STARTED) {
+            return new UpdateOutlook(State.WAITING, image, "a rolling update is in progress");
+        }
+        if (watched.watch().getCheck().getRejected()) {
+            return new UpdateOutlook(State.WAITING, image, watched.watch().getRejection());
+        }
+        Instant retryAt = watched.abortedUpdate(image)
+                .map(update -> ProtoTimes.instant(update.getFinishedAt()).plus(AFTER_ABORT))
+                .orElse(now);
+        if (retryAt.isAfter(now)) {
+            return waiting(watched, image, "the last attempt was aborted", retryAt);
+        }
+        UpdateOutlook forWindow = waiting(watched, image, "outside the window", now);
+        return now.equals(forWindow.at()) ? new UpdateOutlook(State.DUE, image, "") : forWindow;
+    }
+
+    private static UpdateOutlook waiting(WatchedService watched, String image, String reason, Instant earliest) {
+        UpdateWindow window = watched.policy().window();
+        return new UpdateOutlook(
+                State.WAITING,
+                image,
+                reason,
+                window == null || !watched.policy().isAutomatic() ? earliest : window.firstOpen(earliest));
+    }
+}

@@ -36,6 +36,7 @@ final class GitClient implements Closeable {
     private static final long MEMORY_BYTES_MAX = 1L << 30;
     private static final int ERROR_BYTES_MAX = 1000;
     private static final int TIMED_OUT = 124;
+    private static final Path DEBIAN_CA_BUNDLE = Path.of("/etc/ssl/certs/ca-certificates.crt");
     private static final Pattern REFERENCE = Pattern.compile("([0-9a-f]{40}|[0-9a-f]{64})\t(.*)");
     private static final String GIT_CONFIG = """
             [core]
@@ -216,7 +217,7 @@ final class GitClient implements Closeable {
         }
     }
 
-    private void setEnvironment(Map<String, String> environment, Path repository) {
+    private void setEnvironment(Map<String, String> environment, Path repository) throws IOException {
         environment.keySet().retainAll(Set.of("PATH"));
         environment.put("HOME", home.path().toString());
         environment.put("GIT_DIR", repository.toString());
@@ -226,8 +227,15 @@ final class GitClient implements Closeable {
         environment.put(
                 "GIT_ALLOW_PROTOCOL",
                 "https" + (hasSshKey() ? ":ssh" : "") + (url().transport() == GitUrl.Transport.FILE ? ":file" : ""));
-        if (!source.getCaCertificate().isEmpty()) {
-            environment.put("GIT_SSL_CAINFO", home.path().resolve("ca.pem").toString());
+        Path bundle = source.getCaCertificate().isEmpty()
+                ? DEBIAN_CA_BUNDLE
+                : home.path().resolve("ca.pem");
+        if (Files.exists(bundle)) {
+            environment.put("GIT_SSL_CAINFO", bundle.toString());
+            // Otherwise libcurl also loads each file in the host's CA directory, which doubles the cost of a poll.
+            environment.put(
+                    "GIT_SSL_CAPATH",
+                    Files.createDirectories(home.path().resolve("empty")).toString());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.deploy.SafeUpdateFailedException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.ControlCharacters;
@@ -66,7 +67,10 @@ public final class CommitDeployer {
                 boolean changed = new CommitDeployment(api, request, redactor, this::log).run();
                 finish(changed ? "deployed" : "unchanged", "", false);
             }
-        } catch (DeployFailedException e) {
+        } catch (SafeUpdateFailedException e) {
+e.log().forEach(each -> log(e.failedService() + " | " + each));
+finish("failed", String.valueOf(e.getMessage()), true);
+} catch (DeployFailedException e) {
             finish("failed", e.getMessage() + explain(e.causes()), false);
         } catch (IOException e) {
             finish(isTransient(e) ? "retry" : "failed", String.valueOf(e.getMessage()), false);

@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.deploy.SafeDeployer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.certs.TextDecoder;
@@ -37,19 +38,27 @@ final class CommitDeployment {
 
     /** Returns whether the stack has changed. */
     boolean run() throws IOException, InterruptedException {
-        StackDeployer.Waiting waiting =
-                new StackDeployer.Waiting(false, true, request.timeout(), InstantSource.system(), log);
+        SafeDeployer safe = new SafeDeployer(api, log);
         Diagnostics diagnostics = new Diagnostics();
         StackPlan plan;
         try {
             CommitProject project = load(diagnostics);
-            plan = plan(project, diagnostics);
+            // Converting first tells the redactor the secrets that a resumed update's failed task may have logged.
+StackModel stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
+if (safe.resume(request.stack(), request.id(), waiting(false))) { return true; }
+plan = plan(project, stack, diagnostics);
         } finally {
             diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));
         }
-        new StackDeployer(api, log).deploy(plan, waiting);
-        return plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
-    }
+        boolean changed = plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
+if (request.safe()) {
+// A commit that leaves this stack alone must not fail because a service happens to be down.
+safe.deploy(plan, request.toString(), request.id(), waiting(!changed));
+} else { new StackDeployer(api, log).deploy(plan, waiting(false)); }
+return changed;
+}
+
+private StackDeployer.Waiting waiting(boolean detach) { return new StackDeployer.Waiting(detach, true, request.timeout(), InstantSource.system(), log); }
 
     private CommitProject load(Diagnostics diagnostics) throws IOException {
         byte[] envFile = Base64.getDecoder().decode(request.envFile());
@@ -64,8 +73,7 @@ final class CommitDeployment {
                 diagnostics);
     }
 
-    private StackPlan plan(CommitProject project, Diagnostics diagnostics) throws IOException {
-        StackModel stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
+    private StackPlan plan(CommitProject project, StackModel stack, Diagnostics diagnostics) throws IOException {
         Map<String, BuildInputs> builds = project.builds(stack, diagnostics);
         StoredLogins logins = new StoredLogins(request.logins(), redactor);
         DeployOptions options = new DeployOptions(

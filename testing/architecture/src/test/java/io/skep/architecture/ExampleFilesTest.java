@@ -1,5 +1,7 @@
 package io.skep.architecture;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.skep.common.JsonView;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
@@ -18,26 +20,42 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+
 /** Loads the files of {@code examples/home-cluster}. {@code HomeClusterFaultsTest} runs them. */
 class ExampleFilesTest {
-private static final Path EXAMPLE = Project.ROOT.resolve("examples/home-cluster");
+    private static final Path EXAMPLE = Project.ROOT.resolve("examples/home-cluster");
 
-@Test void theClusterFileNeedsOnlyTheCredentialsOfItsReadme() throws IOException {
-Path file = EXAMPLE.resolve("cluster.yaml");
-assertThat(InventoryReader.read(file).hosts()).hasSize(10);
-assertThat(Pattern.compile("secrets/[\\w.-]+").matcher(Project.read(file)).results().map(match -> match.group())).isNotEmpty().allMatch(Project.read(EXAMPLE.resolve("README.md"))::contains);
-}
+    @Test
+    void theClusterFileNeedsOnlyTheCredentialsOfItsReadme() throws IOException {
+        Path file = EXAMPLE.resolve("cluster.yaml");
+        assertThat(InventoryReader.read(file).hosts()).hasSize(10);
+        assertThat(Pattern.compile("secrets/[\\w.-]+")
+                        .matcher(Project.read(file))
+                        .results()
+                        .map(match -> match.group()))
+                .isNotEmpty()
+                .allMatch(Project.read(EXAMPLE.resolve("README.md"))::contains);
+    }
 
-@Test void eachStackConvertsWithoutANote() throws IOException {
-Map<String, JsonView> stacks = new JsonView(YamlReader.read(EXAMPLE.resolve("cluster.yaml")).toJson()).members("stacks");
-assertThat(stacks).isNotEmpty().hasSameSizeAs(Project.files(EXAMPLE.resolve("stacks"), ".yaml"));
-for (Map.Entry<String, JsonView> stack : stacks.entrySet()) {
-ProjectFiles files = new LocalProjectFiles(EXAMPLE.resolve(stack.getValue().text("path")));
-ComposeInput input = new ComposeInput(stack.getKey(), List.of(new ComposeSource(files.describe("compose.yaml"), files.read("compose.yaml"))), files, List.of(), stack.getValue().has("env-file") ? Map.of("PASSWORD", "example") : Map.of(), Set.of(), Set.of());
-Diagnostics diagnostics = new Diagnostics();
-StackConverter.convert(ComposeLoader.load(input, diagnostics), RelativeBinds.SHIP, diagnostics);
-assertThat(diagnostics.all()).isEmpty();
-}
-}
+    @Test
+    void eachStackConvertsWithoutANote() throws IOException {
+        Map<String, JsonView> stacks =
+                new JsonView(YamlReader.read(EXAMPLE.resolve("cluster.yaml")).toJson()).members("stacks");
+        assertThat(stacks).isNotEmpty().hasSameSizeAs(Project.files(EXAMPLE.resolve("stacks"), ".yaml"));
+        for (Map.Entry<String, JsonView> stack : stacks.entrySet()) {
+            ProjectFiles files =
+                    new LocalProjectFiles(EXAMPLE.resolve(stack.getValue().text("path")));
+            ComposeInput input = new ComposeInput(
+                    stack.getKey(),
+                    List.of(new ComposeSource(files.describe("compose.yaml"), files.read("compose.yaml"))),
+                    files,
+                    List.of(),
+                    stack.getValue().has("env-file") ? Map.of("PASSWORD", "example") : Map.of(),
+                    Set.of(),
+                    Set.of());
+            Diagnostics diagnostics = new Diagnostics();
+            StackConverter.convert(ComposeLoader.load(input, diagnostics), RelativeBinds.SHIP, diagnostics);
+            assertThat(diagnostics.all()).isEmpty();
+        }
+    }
 }

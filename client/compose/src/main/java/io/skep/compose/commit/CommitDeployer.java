@@ -1,10 +1,10 @@
 package io.skep.compose.commit;
 
-import io.skep.compose.deploy.SafeUpdateFailedException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.ControlCharacters;
 import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackWaiter;
 import io.skep.http.ApiExchange;
@@ -68,12 +68,13 @@ public final class CommitDeployer {
                 finish(changed ? "deployed" : "unchanged", "", false);
             }
         } catch (SafeUpdateFailedException e) {
-e.log().forEach(each -> log(e.failedService() + " | " + each));
-finish("failed", String.valueOf(e.getMessage()), true);
-} catch (DeployFailedException e) {
+            e.log().forEach(each -> log(e.failedService() + " | " + each));
+            finish("failed", String.valueOf(e.getMessage()), true);
+        } catch (DeployFailedException e) {
             finish("failed", e.getMessage() + explain(e.causes()), false);
         } catch (IOException e) {
-            finish(isTransient(e) ? "retry" : "failed", String.valueOf(e.getMessage()), false);
+            String action = e instanceof SocketException ? "failed to connect to the daemon: " : "";
+            finish(isTransient(e) ? "retry" : "failed", action + e.getMessage(), false);
         } catch (RuntimeException e) {
             finish("failed", "internal error: " + e, false);
         }

@@ -1,10 +1,10 @@
 package io.skep.compose.commit;
 
-import io.skep.compose.deploy.SafeDeployer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.certs.TextDecoder;
 import io.skep.compose.deploy.DeployOptions;
+import io.skep.compose.deploy.SafeDeployer;
 import io.skep.compose.deploy.ShippingOptions;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
@@ -44,21 +44,27 @@ final class CommitDeployment {
         try {
             CommitProject project = load(diagnostics);
             // Converting first tells the redactor the secrets that a resumed update's failed task may have logged.
-StackModel stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
-if (safe.resume(request.stack(), request.id(), waiting(false))) { return true; }
-plan = plan(project, stack, diagnostics);
+            StackModel stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
+            if (safe.resume(request.stack(), request.id(), waiting(false))) {
+                return true;
+            }
+            plan = plan(project, stack, diagnostics);
         } finally {
             diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));
         }
         boolean changed = plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
-if (request.safe()) {
-// A commit that leaves this stack alone must not fail because a service happens to be down.
-safe.deploy(plan, request.toString(), request.id(), waiting(!changed));
-} else { new StackDeployer(api, log).deploy(plan, waiting(false)); }
-return changed;
-}
+        if (request.safe()) {
+            // A commit that leaves this stack alone must not fail because a service happens to be down.
+            safe.deploy(plan, request.toString(), request.id(), waiting(!changed));
+        } else {
+            new StackDeployer(api, log).deploy(plan, waiting(false));
+        }
+        return changed;
+    }
 
-private StackDeployer.Waiting waiting(boolean detach) { return new StackDeployer.Waiting(detach, true, request.timeout(), InstantSource.system(), log); }
+    private StackDeployer.Waiting waiting(boolean detach) {
+        return new StackDeployer.Waiting(detach, true, request.timeout(), InstantSource.system(), log);
+    }
 
     private CommitProject load(Diagnostics diagnostics) throws IOException {
         byte[] envFile = Base64.getDecoder().decode(request.envFile());

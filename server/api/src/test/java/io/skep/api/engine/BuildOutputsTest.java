@@ -1,13 +1,11 @@
 package io.skep.api.engine;
 
-import io.skep.api.SocketApi;
-import java.time.Duration;
-import java.util.function.UnaryOperator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.DockerCli;
 import io.skep.api.EngineFixture;
+import io.skep.api.SocketApi;
 import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
 import io.skep.image.Compression;
@@ -20,9 +18,11 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -84,33 +84,42 @@ class BuildOutputsTest {
         served.close();
     }
 
-    @Test void buildsAndPushesADirectoryWithoutAClient() throws Exception {
-Files.createDirectory(context.resolve("docs"));
-for (String name : List.of("docs/kept", "docs/draft", "large")) { Files.write(context.resolve(name), new byte[1 << 20]); }
-Files.createSymbolicLink(context.resolve("link"), Files.writeString(out.resolve("outside"), "text"));
-String image = "127.0.0.1:" + port + "/directory";
+    @Test
+    void buildsAndPushesADirectoryWithoutAClient() throws Exception {
+        Files.createDirectory(context.resolve("docs"));
+        for (String name : List.of("docs/kept", "docs/draft", "large")) {
+            Files.write(context.resolve(name), new byte[1 << 20]);
+        }
+        Files.createSymbolicLink(context.resolve("link"), Files.writeString(out.resolve("outside"), "text"));
+        String image = "127.0.0.1:" + port + "/directory";
 
-assertThat(buildDirectory(image, """
+        assertThat(buildDirectory(image, """
         FROM bb
         COPY . /app
         RUN --mount=type=secret,id=word tee /word </run/secrets/word
         RUN test ! -e /app/link && echo $(find /app -type f | sort) $(wc -c </word)
-        """)).contains(" /app/docs/kept /app/large 6", "\"aux\":{\"ID\":\"sha256:").doesNotContain("nectar", "draft");
-assertThat(docker.run("pull", image).exit()).isZero();
-assertThat(buildDirectory(image, "FROM bb\nRUN --network=host true")).contains("network.host is not allowed");
-assertThat(buildDirectory(image, "FROM bb\nADD ssh://127.0.0.1:" + port + "/a.git /")).contains("transport 'ssh' not allowed");
-}
+        """))
+                .contains(" /app/docs/kept /app/large 6", "\"aux\":{\"ID\":\"sha256:")
+                .doesNotContain("nectar", "draft");
+        assertThat(docker.run("pull", image).exit()).isZero();
+        assertThat(buildDirectory(image, "FROM bb\nRUN --network=host true")).contains("network.host is not allowed");
+        assertThat(buildDirectory(image, "FROM bb\nADD ssh://127.0.0.1:" + port + "/a.git /"))
+                .contains("transport 'ssh' not allowed");
+    }
 
-private String buildDirectory(String image, String dockerfile) throws Exception {
-UnaryOperator<String> base64 = text -> Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
-String request = """
+    private String buildDirectory(String image, String dockerfile) throws Exception {
+        UnaryOperator<String> base64 = text -> Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
+        String request = """
         {"Name": "%s", "Directories": {"context": "%s"}, "Options": {"force-network-mode": "none"},
          "Dockerfile": "%s", "IgnoreFile": "%s", "Secrets": [{"ID": "word", "Data": "%s"}]}
-        """.formatted(image, context, base64.apply(dockerfile), base64.apply("docs\n!docs/kept\n"), base64.apply("nectar"));
-return new SocketApi(served.socket()).send("POST", "/skep/build", request, Duration.ofMinutes(3)).body();
-}
+        """.formatted(
+                image, context, base64.apply(dockerfile), base64.apply("docs\n!docs/kept\n"), base64.apply("nectar"));
+        return new SocketApi(served.socket())
+                .send("POST", "/skep/build", request, Duration.ofMinutes(3))
+                .body();
+    }
 
-private void dockerfile(String text) throws IOException {
+    private void dockerfile(String text) throws IOException {
         Files.writeString(context.resolve("Dockerfile"), text);
     }
 

@@ -425,6 +425,7 @@ public final class SimulatedCluster {
                     new NotificationSimulation(verdict, random("notifications")).run();
                     new AddressSimulation(verdict, random("address")).run();
                     new OrderSimulation(verdict, random("orders")).run();
+                    var _ = new SafeUpdateSimulation(verdict, random("safe updates")).run();
                     new FollowSimulation(verdict, random("git")).run();
                     return;
                 }

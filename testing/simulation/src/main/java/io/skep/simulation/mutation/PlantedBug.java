@@ -446,6 +446,18 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "attempt.getInvalidOrdersCount() >= INVALID_ORDERS_PER_HOUR",
                     "false"),
             new PlantedBug(
+                    "a safe update completes its copy before the tasks have stopped",
+                    "no acknowledged write is rolled back",
+                    "control/UpdateOperations",
+                    ".setLast(update.getPhase() == Phase.COPYING)",
+                    ".setLast(true)"),
+            new PlantedBug(
+                    "the previous version restarts before all nodes have restored its data",
+                    "no version runs on newer data",
+                    "control/UpdateStep",
+                    "if (allCopiesAre(Copy.RESTORED)) {",
+                    "if (!allCopiesAre(Copy.COMPLETE)) {"),
+            new PlantedBug(
                     "an idle leader keeps running steps",
                     "no livelock",
                     "control/ControlLoop",

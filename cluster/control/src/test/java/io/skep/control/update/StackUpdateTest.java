@@ -1,0 +1,419 @@
+package io.skep.control.update;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestCluster;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.dependency.Dependency;
+import io.skep.control.explain.StackUpdateFindings;
+import io.skep.control.explain.StatusFinding;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.VolumeOperations;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.wire.Access;
+import io.skep.wire.AccessRule;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.RemoveServiceRequest;
+import io.skep.wire.ReplicatedJob;
+import io.skep.wire.ReplicatedService;
+import io.skep.wire.ReportSessions;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import io.skep.wire.VolumeSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The stack shop has the services db, with a volume on node a, and web. The leader changes in every phase. */
+final class StackUpdateTest {
+    private static final String BROKEN = "app:broken";
+
+    private final TestCluster cluster = new TestCluster(
+            1, skep("a").build(), skep("b").setRole(NodeRole.MANAGER).build());
+    private final List<VolumeOperation> performed = new ArrayList<>();
+    private Predicate<VolumeOperation> fails = _ -> false;
+
+    @BeforeEach
+    void deploy() {
+        cluster.failingImages.add(BROKEN);
+        run(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setPolicy(VolumeSettings.Policy.PINNED)));
+        cluster.setAvailability("b", NodeSpec.Availability.PAUSE);
+        run(start(db("app:1"), web("app:1")));
+        reach(Phase.SUCCEEDED);
+        cluster.setAvailability("b", NodeSpec.Availability.ACTIVE);
+        cluster.invariant = state -> {
+            if (update().getPhase() == Phase.COPYING || update().getPhase() == Phase.RESTORING) {
+                assertThat(state.tasks().values()).allMatch(task -> TaskStates.isStopped(state, task));
+            }
+        };
+    }
+
+    @Test
+    void aFailureRestoresChangedPrunedAndAddedServices() {
+        Command.Builder command = start(db(BROKEN), spec("extra", "app:2"));
+        command.getChangeStackUpdateBuilder().getStartBuilder().addRemoveServices("shop_web");
+        run(command);
+        reach(Phase.ROLLED_BACK);
+
+        assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1", "shop_web app:1");
+        assertThat(update().getError()).startsWith("service shop_db failed").doesNotContain("timed out");
+        assertThat(performed.getLast().getRestoreCheckpoint().getId()).isEqualTo(update().getId());
+        assertThat(StackUpdates.specs(update())).isEmpty();
+        assertThat(StackUpdateFindings.of(cluster.state(), cluster.world.now()))
+                .singleElement()
+                .matches(StatusFinding::isSilent);
+    }
+
+    @Test
+    void aServiceStopsAfterItsDependentsAndTheOldVersionNeverRestarts() {
+        run(start(web("app:2")));
+        performOperations();
+        performOperations();
+        assertThat(update().getPhase()).isEqualTo(Phase.STOPPING);
+        assertThat(running()).containsExactly("shop_db app:1");
+
+        cluster.invariant = _ -> assertThat(running()).doesNotContain("shop_web app:1");
+        reach(Phase.SUCCEEDED);
+        assertThat(running()).containsExactly("shop_db app:1", "shop_web app:2", "shop_web app:2");
+    }
+
+    @Test
+    void onlyAnOperatorRestoresAVersionThatWasHealthyAndOnlyOnce() {
+        run(start(db("app:2")));
+        reach(Phase.SUCCEEDED);
+        String id = update().getId();
+        cluster.failingImages.add("app:2");
+        cluster.report(cluster.running(service("db").getId()).getFirst().getId(), TaskState.FAILED);
+        pass(30);
+        assertThat(performed).noneMatch(VolumeOperation::hasRestoreCheckpoint);
+
+        run(rollBack());
+        reach(Phase.SUCCEEDED);
+        assertThat(performed.getLast().getRestoreCheckpoint().getId()).isEqualTo(id);
+        assertThat(running()).contains("shop_db app:1");
+        assertThat(cluster.rejection(rollBack())).contains("has no copy");
+    }
+
+    @Test
+    void aFailedPullOrCopyStopsNothing() {
+        List<Task> before = cluster.tasks(TaskStates::isServing);
+        for (Predicate<VolumeOperation> kind :
+                List.<Predicate<VolumeOperation>>of(VolumeOperation::hasPull, VolumeOperation::hasCheckpoint)) {
+            fails = kind;
+            run(start(db("app:2")));
+            reach(Phase.ABORTED);
+            assertThat(update().getError()).isEqualTo("node host-a: disk full");
+            assertThat(cluster.tasks(TaskStates::isServing)).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void dataThatCannotBeCopiedMustBeDisposable() {
+        ServiceSpec.Builder web = web("app:2");
+        web.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.BIND)
+                .setSource("/srv")
+                .setTarget("/uploads");
+        web.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource("cache")
+                .setTarget("/cache");
+        assertThat(cluster.rejection(start(web)))
+                .contains("/uploads of service shop_web cannot be copied", "volume cache is not pinned");
+
+        run(start(labelled(web, BackupLabels.DISPOSABLE, "/uploads/, /cache")));
+        assertThat(update().getVolumesList()).containsExactly("shop_data");
+    }
+
+    @Test
+    void anotherStackNeverUsesTheVolumeMeanwhile() {
+        run(start(db("app:2")));
+        reach(Phase.STARTING);
+        run(Command.newBuilder()
+                .setCreateService(CreateServiceRequest.newBuilder()
+                        .setSpec(db("other:1").setAnnotations(ControlFixtures.name("other")))));
+        pass(2);
+        assertThat(running()).doesNotContain("other other:1");
+
+        reach(Phase.SUCCEEDED);
+        pass(2);
+        assertThat(running()).contains("other other:1");
+        assertThat(cluster.rejection(start(db("app:3")))).contains("also used outside the stack");
+    }
+
+    @Test
+    void aRollingUpdateKeepsServingAndRunsItsMigrationFirst() {
+        cluster.invariant = _ -> assertThat(running()).contains("shop_db app:1", "shop_web app:1");
+        List<Task> before = cluster.tasks(TaskStates::isServing);
+        run(start(
+                labelled(job(BROKEN), UpdateMode.LABEL, "Rolling"),
+                labelled(web("app:2"), Dependency.LABEL, "shop_job:service_completed_successfully")));
+        reach(Phase.ROLLED_BACK);
+        assertThat(cluster.tasks(TaskStates::isServing)).isEqualTo(before);
+
+        run(start(web(BROKEN), labelled(db("app:1"), UpdateMode.LABEL, "rolling")));
+        reach(Phase.ROLLED_BACK);
+        assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1", "shop_web app:1");
+
+        run(start(web("app:1").setReplicated(ReplicatedService.newBuilder().setReplicas(3))));
+        reach(Phase.SUCCEEDED);
+        assertThat(performed).allMatch(VolumeOperation::hasPull);
+    }
+
+    @Test
+    void aFailingRestoreKeepsTheStackStoppedAndItsJobsWaiting() {
+        run(start(labelled(job("app:1"), "io.skep.schedule", "* * * * *")));
+        reach(Phase.SUCCEEDED);
+        fails = VolumeOperation::hasRestoreCheckpoint;
+        run(start(db(BROKEN)));
+        reach(Phase.RESTORING);
+        pass(130);
+        assertThat(service("job").getSchedule().getRunsList()).isEmpty();
+        assertThat(StackUpdateFindings.of(cluster.state(), cluster.world.now())
+                        .getFirst()
+                        .severity())
+                .isEqualTo(StatusFinding.Severity.CRITICAL);
+
+        fails = _ -> false;
+        reach(Phase.ROLLED_BACK);
+        assertThat(service("job").getSchedule().getRunsList()).hasSize(1);
+    }
+
+    @Test
+    void otherChangesAreRejectedAndADrainWaits() {
+        run(start(db("app:2")));
+        assertThat(cluster.rejection(start(db("app:3")))).contains("is in progress");
+        assertThat(cluster.rejection(Command.newBuilder()
+                        .setRemoveService(RemoveServiceRequest.newBuilder()
+                                .setServiceId(service("web").getId()))))
+                .contains("is in progress");
+        assertThat(cluster.rejection(Command.newBuilder()
+                        .setUpdateVolume(UpdateVolume.newBuilder()
+                                .setName("shop_data")
+                                .setRelease(UpdateVolume.Release.getDefaultInstance()))))
+                .contains("safe update");
+
+        cluster.setAvailability("a", NodeSpec.Availability.DRAIN);
+        reach(Phase.STARTING);
+        assertThat(VolumeOperations.ofNode(cluster.state(), "a")).noneMatch(VolumeOperation::hasSend);
+        reach(Phase.SUCCEEDED);
+        assertThat(VolumeOperations.ofNode(cluster.state(), "a")).anyMatch(VolumeOperation::hasSend);
+    }
+
+    @Test
+    void itActsWithTheCallersCurrentPermissions() {
+        ApiCaller anna = ApiCaller.newBuilder().setName("anna").build();
+        grant("blog");
+        assertThat(cluster.rejection(start(web("app:2")).setCaller(anna))).contains("not an operator of stack shop");
+        assertThat(cluster.rejection(rollBack().setCaller(anna))).contains("not an operator");
+        assertThat(visibleTo(anna)).isEmpty();
+
+        grant("shop");
+        run(start(web("app:2")).setCaller(anna));
+        assertThat(visibleTo(anna))
+                .hasSize(2)
+                .noneMatch(update -> update.toString().contains("app:"));
+        grant("blog");
+        reach(Phase.ABORTED);
+    }
+
+    @Test
+    void aStateFromABackupRestoresNoData() {
+        run(start(db(BROKEN)));
+        reach(Phase.STARTING);
+        cluster.change(transaction -> UpdateRecords.abandonAll(transaction, cluster.world.now()));
+        pass(30);
+        assertThat(update().getPhase()).isEqualTo(Phase.ABANDONED);
+        assertThat(performed).noneMatch(VolumeOperation::hasRestoreCheckpoint);
+        assertThat(cluster.state().volumes().values()).noneMatch(VolumeRecords::isReserved);
+    }
+
+    @Test
+    void aKeyRunsOnceAndHistoryAndCopiesAreBounded() {
+        for (int version = 2; version < 14; version++) {
+            Command.Builder command = start(db("app:" + version));
+            command.getChangeStackUpdateBuilder().getStartBuilder().setKey("key" + version);
+            run(command);
+            reach(Phase.SUCCEEDED);
+            run(command);
+            assertThat(update().getNumber()).isEqualTo(version);
+        }
+        assertThat(cluster.state().stackUpdates().values())
+                .hasSize(10)
+                .filteredOn(StackUpdates::hasCopies)
+                .containsExactly(update());
+        pass(1);
+        cluster.advance(Duration.ofDays(7));
+        pass(1);
+        assertThat(performed.getLast().getDiscardCheckpoint()).isEqualTo(update().getId());
+    }
+
+    private void grant(String stack) {
+        cluster.change(transaction -> transaction.put(
+                Kind.CLUSTER,
+                Lookups.requireCluster(transaction.state()).toBuilder()
+                        .setAccess(Access.newBuilder()
+                                .setEnabled(true)
+                                .addRules(AccessRule.newBuilder()
+                                        .setSubject("anna")
+                                        .setRole(Role.OPERATOR)
+                                        .addStacks(stack)))
+                        .build()));
+    }
+
+    private Collection<StackUpdate> visibleTo(ApiCaller caller) {
+        return AuthorizedView.of(
+                        cluster.state(), CallerPermissions.of(CallerPermissions.access(cluster.state()), caller))
+                .stackUpdates()
+                .values();
+    }
+
+    private void reach(Phase phase) {
+        for (int second = 0; second < 120 && update().getPhase() != phase; second++) {
+            cluster.changeLeader();
+            pass(1);
+        }
+        assertThat(update().getPhase()).as(update().getError()).isEqualTo(phase);
+    }
+
+    private void pass(int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            run(Command.newBuilder()
+                    .setReportSessions(ReportSessions.newBuilder()
+                            .setManagerId("b")
+                            .addNodeIds("a")
+                            .addNodeIds("b")));
+            performOperations();
+            cluster.advance(Duration.ofSeconds(1));
+        }
+    }
+
+    private void performOperations() {
+        for (String node : List.of("a", "b")) {
+            for (VolumeOperation operation : VolumeOperations.ofNode(cluster.state(), node)) {
+                performed.add(operation);
+                VolumeReport.Builder report = VolumeReport.newBuilder()
+                        .setNodeId(node)
+                        .setStack(operation.getStack())
+                        .setOperationId(operation.getId())
+                        .setState(
+                                operation.hasCheckpoint()
+                                                && !operation.getCheckpoint().getLast()
+                                        ? VolumeReport.State.READY
+                                        : VolumeReport.State.SUCCEEDED);
+                run(Command.newBuilder()
+                        .setReportVolume(
+                                fails.test(operation)
+                                        ? report.setState(VolumeReport.State.FAILED)
+                                                .setError("disk full")
+                                        : report));
+            }
+        }
+    }
+
+    private void run(Command.Builder command) {
+        assertThat(cluster.rejection(command)).isNull();
+    }
+
+    private StackUpdate update() {
+        return StackUpdates.history(cluster.state(), "shop").getLast();
+    }
+
+    private Service service(String name) {
+        return Objects.requireNonNull(cluster.state().services().byName("shop_" + name));
+    }
+
+    private List<String> running() {
+        return cluster.tasks(TaskStates::isServing).stream()
+                .map(task -> task.getServiceAnnotations().getName() + " "
+                        + task.getSpec().getContainer().getImage())
+                .sorted()
+                .toList();
+    }
+
+    private static Command.Builder start(ServiceSpec.Builder... specs) {
+        Command.Builder command = Command.newBuilder();
+        List.of(specs)
+                .forEach(command.getChangeStackUpdateBuilder().setStack("shop").getStartBuilder()::addServices);
+        return command;
+    }
+
+    private static Command.Builder rollBack() {
+        return Command.newBuilder()
+                .setChangeStackUpdate(ChangeStackUpdate.newBuilder()
+                        .setStack("shop")
+                        .setRollBack(ChangeStackUpdate.RollBack.getDefaultInstance()));
+    }
+
+    private static ServiceSpec.Builder db(String image) {
+        ServiceSpec.Builder spec = spec("db", image);
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource("shop_data")
+                .setTarget("/data");
+        return spec;
+    }
+
+    private static ServiceSpec.Builder web(String image) {
+        return labelled(spec("web", image), Dependency.LABEL, "shop_db")
+                .setReplicated(ReplicatedService.newBuilder().setReplicas(2));
+    }
+
+    private static ServiceSpec.Builder job(String image) {
+        return spec("job", image).setReplicatedJob(ReplicatedJob.newBuilder().setTotalCompletions(1));
+    }
+
+    private static ServiceSpec.Builder spec(String name, String image) {
+        ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
+        spec.getTaskBuilder().getContainerBuilder().setImage(image);
+        return labelled(spec, CallerPermissions.STACK_LABEL, "shop");
+    }
+
+    private static ServiceSpec.Builder labelled(ServiceSpec.Builder spec, String key, String value) {
+        spec.getAnnotationsBuilder().putLabels(key, value);
+        return spec;
+    }
+
+    private static Node.Builder skep(String id) {
+        Node.Builder node = ControlFixtures.node(id);
+        node.getDescriptionBuilder()
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .getEngineBuilder()
+                .putLabels(NodeCapabilities.LABEL, "1");
+        return node;
+    }
+}

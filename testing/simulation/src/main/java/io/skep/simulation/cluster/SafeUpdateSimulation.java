@@ -1,0 +1,192 @@
+package io.skep.simulation.cluster;
+
+import io.skep.control.ControlLoop;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.simulation.environment.LogCapture;
+import io.skep.simulation.environment.SimulatedIds;
+import io.skep.simulation.environment.ViolationRecorder;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeSettings;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+
+/**
+ * Runs safe updates of a stack on two nodes with the production control loop, while clients write. Leaders change,
+ * nodes are cut off, reports get lost, operations fail, and users cancel.
+ *
+ * <p>It has its own state, clock and random source, and does not affect the rest of a run.
+ */
+final class SafeUpdateSimulation {
+    static final String STACK = "shop";
+    static final String BROKEN = "-broken";
+
+    private static final int UPDATES = 3;
+    private static final int FAULTY_TURNS = 60;
+    private static final int RECOVERY_TURNS = 400;
+
+    private final ViolationRecorder verdict;
+    private final Random random;
+    private final SimulatedIds ids;
+    private final List<SafeUpdateHost> hosts;
+    private final Map<String, Instant> cutOffUntil = new TreeMap<>();
+    private Instant now = Instant.parse("2030-01-01T00:00:00Z");
+    private ClusterState state;
+    private ControlLoop leader;
+
+    SafeUpdateSimulation(ViolationRecorder verdict, Random random) {
+        this.verdict = verdict;
+        this.random = random;
+        this.ids = new SimulatedIds(random);
+        this.hosts = List.of(new SafeUpdateHost("a", verdict, random), new SafeUpdateHost("b", verdict, random));
+        Transaction transaction = new Transaction(ClusterState.empty(), now);
+        Cluster.Builder cluster = Cluster.newBuilder().setId("cluster").setFeatureLevel(FeatureLevel.CURRENT);
+        cluster.getSpecBuilder().getOrchestrationBuilder().setTaskHistoryRetentionLimit(1 + random.nextInt(5));
+        cluster.getVolumesBuilder().setPolicy(VolumeSettings.Policy.PINNED);
+        transaction.put(Kind.CLUSTER, cluster.build());
+        hosts.forEach(host -> transaction.put(Kind.NODE, node(host.id)));
+        this.state = transaction.commit();
+        this.leader = new ControlLoop(state, now, ids, List::of);
+    }
+
+    /** Returns how the updates after the first deployment ended. */
+    List<Phase> run() {
+        // The log of this control loop does not belong in the trace of the simulated cluster.
+        LogCapture.Sink sink = LogCapture.sink();
+        LogCapture.setSink(null);
+        try {
+            return runUpdates();
+        } finally {
+            LogCapture.setSink(sink);
+        }
+    }
+
+    private List<Phase> runUpdates() {
+        start(0, false);
+        recover();
+        for (int version = 1; version <= UPDATES && verdict.first() == null; version++) {
+            start(version, random.nextBoolean());
+            for (int turn = 0; turn < FAULTY_TURNS && StackUpdates.isActive(state, STACK); turn++) {
+                disturb();
+                turn(true);
+            }
+            recover();
+        }
+        return StackUpdates.history(state, STACK).stream()
+                .skip(1)
+                .map(StackUpdate::getPhase)
+                .toList();
+    }
+
+    private void start(int version, boolean broken) {
+        ChangeStackUpdate.Builder change = ChangeStackUpdate.newBuilder();
+        change.getStartBuilder()
+                .addServices(spec("a", "app:" + version))
+                .addServices(spec("b", "app:" + version + (broken ? BROKEN : "")))
+                .getTimeoutBuilder()
+                .setSeconds(version == 0 ? RECOVERY_TURNS : 40);
+        submit(change);
+    }
+
+    private void submit(ChangeStackUpdate.Builder change) {
+        step(List.of(Command.newBuilder()
+                .setChangeStackUpdate(change.setStack(STACK))
+                .build()));
+    }
+
+    private void disturb() {
+        int fault = random.nextInt(100);
+        if (fault < 10) {
+            leader = new ControlLoop(state, now, ids, List::of);
+        } else if (fault < 14) {
+            cutOffUntil.put(hosts.get(random.nextInt(hosts.size())).id, now.plusSeconds(random.nextInt(50)));
+        } else if (fault < 15) {
+            submit(ChangeStackUpdate.newBuilder().setCancel(ChangeStackUpdate.Cancel.getDefaultInstance()));
+        }
+    }
+
+    private void recover() {
+        for (int turn = 0; turn < RECOVERY_TURNS; turn++) {
+            turn(false);
+            if (!StackUpdates.isActive(state, STACK)
+                    && state.volumes().values().stream().noneMatch(VolumeRecords::isReserved)
+                    && hosts.stream().allMatch(SafeUpdateHost::write)) {
+                return;
+            }
+        }
+        var _ = verdict.violation(
+                "safe updates end",
+                "the stack takes no writes; its update is "
+                        + StackUpdates.history(state, STACK).getLast().getPhase());
+    }
+
+    private void turn(boolean faulty) {
+        now = now.plusSeconds(1);
+        List<Command> reports = new ArrayList<>();
+        for (SafeUpdateHost host : hosts) {
+            if (!cutOffUntil.getOrDefault(host.id, now).isAfter(now)) {
+                host.work(state, faulty).stream()
+                        .filter(_ -> !faulty || random.nextInt(5) > 0)
+                        .forEach(reports::add);
+            }
+            var _ = host.write();
+        }
+        step(reports);
+    }
+
+    private void step(List<Command> commands) {
+        Transaction transaction = new Transaction(state, now);
+        for (ControlLoop.Outcome outcome :
+                leader.step(transaction, now, commands).outcomes()) {
+            if (outcome.error() != null) {
+                verdict.unexpected(outcome.error());
+            }
+        }
+        state = transaction.isEmpty() ? state : transaction.commit();
+    }
+
+    private static Node node(String id) {
+        Node.Builder node = Node.newBuilder().setId(id);
+        node.getSpecBuilder().setMembership(NodeSpec.Membership.ACCEPTED);
+        node.getStatusBuilder().setState(NodeStatus.State.READY).setAddr("192.0.2.1");
+        node.getDescriptionBuilder()
+                .setHostname(id)
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .getEngineBuilder()
+                .putLabels(NodeCapabilities.LABEL, "1");
+        return node.build();
+    }
+
+    private static ServiceSpec spec(String nodeId, String image) {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+        spec.getAnnotationsBuilder().setName(STACK + "_" + nodeId).putLabels(CallerPermissions.STACK_LABEL, STACK);
+        spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==" + nodeId);
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .setImage(image)
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource(STACK + "_" + nodeId)
+                .setTarget("/data");
+        return spec.build();
+    }
+}

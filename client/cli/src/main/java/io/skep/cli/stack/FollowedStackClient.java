@@ -66,10 +66,10 @@ record FollowedStackClient(ApiClient api, String name) {
                         .println("Stack " + name + " is at commit " + abbreviate(stack.text("AppliedCommit")) + ".");
             case "failed" ->
                 throw new IOException("failed to deploy commit " + abbreviate(stack.text("HeadCommit")) + ": " + error
-                        + "\nPush a fix, or retry with: skep stack sync --force " + name);
+                        + "; push a fix, or retry with: skep stack sync --force " + name);
             case "unreachable" ->
                 throw new IOException("failed to read repository " + stack.text("URL") + ": " + error
-                        + "\nThe cluster keeps trying. To change the settings, run skep stack follow again.");
+                        + "; the cluster keeps trying, and skep stack follow changes the settings");
             case "" -> throw new IOException("stack " + name + " no longer follows a repository");
             default -> throw new IOException("stack " + name + " is " + stack.text("State") + ": " + error);
         }

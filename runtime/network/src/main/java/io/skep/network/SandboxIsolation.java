@@ -26,16 +26,17 @@ import java.util.stream.Stream;
 public final class SandboxIsolation {
     private static final String DELETE = "table inet skep_isolation\ndelete table inet skep_isolation\n";
 
-    /** Prerouting also covers what a container forwards. IPv6 needs ICMP to find its neighbours. */
+    /** IPv6 needs ICMP to find its neighbours. */
     private static final String TABLE = """
             table inet skep_isolation {
               chain inbound {
-                type filter hook prerouting priority mangle; policy drop;
                 iifname "lo" accept
                 ct state established,related accept
                 meta l4proto { 1, 58 } accept
-                PEERS
+                RULES
               }
+              chain input { type filter hook input priority filter; policy drop; jump inbound; }
+              chain forward { type filter hook forward priority filter; policy drop; jump inbound; }
             }
             """;
 
@@ -43,10 +44,11 @@ public final class SandboxIsolation {
      * The clients of an isolated container. On node-local networks, these are the stack's isolated containers here.
      *
      * @param overlayAddresses by network ID
+     * @param proxyPort the port that the HTTPS proxy connects to, or 0
      */
-    public record Peers(String stack, Map<String, List<InetAddress>> overlayAddresses) {}
+    public record Peers(String stack, Map<String, List<InetAddress>> overlayAddresses, int proxyPort) {}
 
-    /** @param rules the table's rules for peers */
+    /** @param rules the variable part of its table */
     private record Filtered(LiveSandbox live, String rules) {}
 
     private final NetworkStore store;
@@ -136,7 +138,12 @@ public final class SandboxIsolation {
             return;
         }
         StringBuilder rules = new StringBuilder();
-        for (SandboxEndpoint endpoint : current.live().userEndpoints()) {
+        for (SandboxEndpoint endpoint : current.live().endpoints()) {
+            if (endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE) || store.isIngress(endpoint.getNetworkId())) {
+                // HAProxy sends its maintenance page only after a refusal. After a timeout, it resets the request.
+                rules.append("iifname \"" + endpoint.getLink() + "\" tcp dport " + peers.proxyPort() + " reject with tcp reset\n");
+                continue;
+            }
             // With the interface, because a client of a published port may have the same address on its LAN.
             addresses(peers, endpoint.getNetworkId())
                     .collect(Collectors.groupingBy(
@@ -147,7 +154,7 @@ public final class SandboxIsolation {
                             "iifname \"" + endpoint.getLink() + "\" " + family + " saddr { " + set + " } accept\n"));
         }
         if (!current.rules().contentEquals(rules)) {
-            run(current.live(), DELETE + TABLE.replace("PEERS", rules));
+            run(current.live(), DELETE + TABLE.replace("RULES", rules));
             filtered.put(containerName, new Filtered(current.live(), rules.toString()));
         }
     }

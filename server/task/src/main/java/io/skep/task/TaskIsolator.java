@@ -46,7 +46,7 @@ final class TaskIsolator {
         SandboxIsolation isolation = networks.get().isolation();
         Task latest = task;
         if (latest.hasIsolation() && !removed) {
-            isolation.isolate(TaskTemplates.name(latest), peers(latest.getIsolation()));
+            isolation.isolate(TaskTemplates.name(latest), peers(latest));
         } else {
             isolation.lift(TaskTemplates.name(latest));
         }
@@ -80,7 +80,8 @@ final class TaskIsolator {
         apply();
     }
 
-    private static SandboxIsolation.Peers peers(TaskIsolation isolation) {
+    private static SandboxIsolation.Peers peers(Task task) {
+        TaskIsolation isolation = task.getIsolation();
         return new SandboxIsolation.Peers(
                 isolation.getStack(),
                 isolation.getPeersList().stream()
@@ -88,6 +89,6 @@ final class TaskIsolator {
                                 TaskIsolation.Peers::getNetworkId,
                                 peers -> peers.getAddressesList().stream()
                                         .map(address -> Subnet.parse(address).address())
-                                        .toList())));
+                                        .toList())), task.getSpec().getProxyPort());
     }
 }

@@ -139,9 +139,11 @@ public final class SandboxIsolation {
         }
         StringBuilder rules = new StringBuilder();
         for (SandboxEndpoint endpoint : current.live().endpoints()) {
-            if (endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE) || store.isIngress(endpoint.getNetworkId())) {
+            if (endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE)
+                    || store.isIngress(endpoint.getNetworkId())) {
                 // HAProxy sends its maintenance page only after a refusal. After a timeout, it resets the request.
-                rules.append("iifname \"" + endpoint.getLink() + "\" tcp dport " + peers.proxyPort() + " reject with tcp reset\n");
+                rules.append("iifname \"" + endpoint.getLink() + "\" tcp dport " + peers.proxyPort()
+                        + " reject with tcp reset\n");
                 continue;
             }
             // With the interface, because a client of a published port may have the same address on its LAN.

@@ -89,6 +89,7 @@ final class TaskIsolator {
                                 TaskIsolation.Peers::getNetworkId,
                                 peers -> peers.getAddressesList().stream()
                                         .map(address -> Subnet.parse(address).address())
-                                        .toList())), task.getSpec().getProxyPort());
+                                        .toList())),
+                task.getSpec().getProxyPort());
     }
 }

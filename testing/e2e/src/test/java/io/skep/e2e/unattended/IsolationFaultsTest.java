@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabTlsRegistry;
 import io.skep.e2e.lab.Shell;
 import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -30,7 +32,7 @@ class IsolationFaultsTest {
     private static final String STACK = """
             services:
               web:
-                image: bb:1
+                image: IMAGE
                 command: sh -c 'echo version NUMBER >/www/index.html; exec httpd -f -h /www'
                 stop_signal: SIGKILL
                 volumes: ["data:/data"]
@@ -41,7 +43,7 @@ class IsolationFaultsTest {
                   labels: {io.skep.proxy.host: shop.home, io.skep.proxy.port: "80"}
                   placement: {constraints: [node.role==worker]}
               gate:
-                image: bb:1
+                image: IMAGE
                 stop_signal: SIGKILL
                 networks: [shared]
                 healthcheck: {test: test NUMBER = 1 -o -e /tmp/open, interval: 1s, retries: 300}
@@ -62,20 +64,30 @@ class IsolationFaultsTest {
     }
 
     @Test
-    void onlyTheStackReachesItsNewVersion() throws IOException {
+    void onlyTheStackReachesItsNewVersion() throws Exception {
         ProxyLab cluster = new ProxyLab(lab, 1);
+        cluster.swarm().join(cluster.start(2), "worker");
+        try (LabTlsRegistry registry = new LabTlsRegistry(lab)) {
+            registry.push(lab.image("shop:1", List.of()), "shop:1");
+            for (LabHost host : lab.hosts()) {
+                registry.trustOn(host);
+            }
+            update(cluster, STACK.replace("IMAGE", registry.address() + "/shop:1"));
+        }
+    }
+
+    private void update(ProxyLab cluster, String template) throws IOException {
         LabHost manager = cluster.manager();
-        LabHost worker = cluster.start(2);
-        cluster.swarm().join(worker, "worker");
+        LabHost worker = lab.host(2);
         manager.docker("swarm", "update", "--dispatcher-heartbeat=60s").expect();
         manager.docker("network", "create", "-doverlay", "--attachable", "--ipv6", "--subnet=fd00:5::/64", "shared")
                 .expect();
         manager.docker("run", "-d", "--name=outsider", "--network=shared", "bb:1")
                 .expect();
-        deploy(stack(1)).expect();
+        deploy(stack(template, 1)).expect();
         cluster.awaitResponse(manager.address(), "https://shop.home", "version 1");
 
-        Path next = stack(2);
+        Path next = stack(template, 2);
         CompletableFuture<Shell.Result> update = inBackground(() -> deploy(next));
         ProxyLab.awaitOutput("version 2", () -> fetch(container(manager, "gate"), "shop_web"));
         String gate = container(manager, "gate");
@@ -110,12 +122,13 @@ class IsolationFaultsTest {
         assertThat(container(worker, "web")).isEqualTo(web);
     }
 
-    private Path stack(int version) throws IOException {
-        return Files.writeString(lab.state().resolve("shop.yaml"), STACK.replace("NUMBER", Integer.toString(version)));
+    private Path stack(String template, int version) throws IOException {
+        return Files.writeString(
+                lab.state().resolve("shop.yaml"), template.replace("NUMBER", Integer.toString(version)));
     }
 
     private Shell.Result deploy(Path file) {
-        return lab.host(1).skep("stack", "deploy", "--safe", "--resolve-image=never", "-c", file.toString(), "shop");
+        return lab.host(1).skep("stack", "deploy", "--safe", "-c", file.toString(), "shop");
     }
 
     private static CompletableFuture<Shell.Result> inBackground(Supplier<Shell.Result> command) {

@@ -67,7 +67,12 @@ final class OrdersStack implements AutoCloseable {
                     .max(Comparator.naturalOrder())
                     .orElseThrow();
             return Stream.concat(
-                            Stream.of("bin/postgres", "bin/initdb", "bin/psql", "lib/plpgsql.so", "lib/dict_snowball.so")
+                            Stream.of(
+                                            "bin/postgres",
+                                            "bin/initdb",
+                                            "bin/psql",
+                                            "lib/plpgsql.so",
+                                            "lib/dict_snowball.so")
                                     .map(file -> home + "/" + file),
                             Stream.of("/usr/share/postgresql/" + home.getFileName()))
                     .toList();
@@ -88,7 +93,8 @@ final class OrdersStack implements AutoCloseable {
                 withBadMigration
                         ? compose.replace("services:\n", Files.readString(DATA.resolve("migration.yaml")))
                         : compose);
-        Files.writeString(clone.resolve(".env"), "IMAGE=" + registry.address() + "/orders:1\nVERSION=" + version + "\n");
+        Files.writeString(
+                clone.resolve(".env"), "IMAGE=" + registry.address() + "/orders:1\nVERSION=" + version + "\n");
         git("add", "--force", ".");
         git("-c", "user.name=test", "-c", "user.email=test@example.test", "commit", "-m", "Version " + version);
         git("push", "origin", "HEAD:main");
@@ -154,7 +160,7 @@ final class OrdersStack implements AutoCloseable {
                 + manager.docker("stack", "ps", "--no-trunc", "orders").out();
     }
 
-    private static JsonView get(LabHost manager, String path) {
+    static JsonView get(LabHost manager, String path) {
         try {
             return JsonView.read(
                     manager.api().send("GET", path, "", TIMEOUT).body().getBytes(StandardCharsets.UTF_8));

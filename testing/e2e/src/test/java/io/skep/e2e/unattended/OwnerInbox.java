@@ -17,7 +17,8 @@ final class OwnerInbox implements AutoCloseable {
 
     OwnerInbox(ProxyLab cluster) throws IOException, InterruptedException {
         this.manager = cluster.manager();
-        this.servers = new NotificationServers(cluster.lab().state(), cluster.lab().gateway());
+        this.servers =
+                new NotificationServers(cluster.lab().state(), cluster.lab().gateway());
     }
 
     void subscribe(String... options) {
@@ -30,8 +31,10 @@ final class OwnerInbox implements AutoCloseable {
         Await.untilEquals(
                 "all messages are delivered",
                 OrdersStack.TIMEOUT,
-                List.of("0", "0"),
-                () -> manager.skep("notify", "ls", "--format={{.Pending}}").lines());
+                List.of(0L, 0L),
+                () -> OrdersStack.get(manager, "/skep/notifications").list().stream()
+                        .map(channel -> channel.number("Pending"))
+                        .toList());
         for (List<String> messages : about("orders")) {
             assertThat(messages)
                     .zipSatisfy(

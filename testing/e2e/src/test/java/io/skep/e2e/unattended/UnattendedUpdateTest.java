@@ -34,7 +34,9 @@ class UnattendedUpdateTest {
 
                 String bad = stack.push(3, true);
                 String migration = stack.awaitMigration(3);
-                assertThat(writer.awaitMaintenancePage()).startsWith("HTTP/2 503").contains("retry-after: 5");
+                assertThat(writer.awaitMaintenancePage())
+                        .startsWith("HTTP/2 503")
+                        .contains("retry-after: 5");
                 stack.failMigration(migration);
                 stack.awaitDeployment(bad, "failed");
 

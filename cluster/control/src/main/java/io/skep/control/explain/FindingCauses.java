@@ -71,7 +71,7 @@ public final class FindingCauses {
         this.state = state;
         this.now = now;
         this.unavailable = state.nodes().values().stream()
-                .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null)
+                .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null).sorted(Comparator.comparing(FindingCauses::isDrained))
                 .toList();
         findings.forEach(this::index);
     }
@@ -200,7 +200,7 @@ public final class FindingCauses {
     }
 
     private boolean isMuted(StatusFinding finding) {
-        Node node = state.nodes().get(isNodeLoss(finding) ? finding.subject().id() : causeId(finding));
+        Node node = state.nodes().get(causeId(finding));
         if (finding.isSilent() || (node != null && isDrained(node))) {
             return true;
         }
@@ -224,10 +224,13 @@ public final class FindingCauses {
         }
         Cluster cluster = state.cluster();
         Service service = state.services().get(finding.subject().id());
-        boolean restarting =
+        Node node = state.nodes().get(finding.subject().id());
+// Dedicated managers are drained for good, and their loss still endangers the quorum.
+boolean drained = isNodeLoss(finding) && node != null && isDrained(node);
+boolean restarting =
                 cluster != null && cluster.getSpec().getAnnotations().containsLabels(RESTART_LABEL);
         boolean updating = service != null && service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
-        return (restarting || updating) && DISTURBED_BY_RESTARTS.contains(finding.category())
+        return (drained || restarting || updating) && DISTURBED_BY_RESTARTS.contains(finding.category())
                 ? Handling.EXPECTED
                 : Handling.NORMAL;
     }

@@ -118,14 +118,15 @@ class NotificationScenarioTest {
     }
 
     @Test
-    void drainIsSilentEvenForAManagerThatIsSwitchedOff() {
-        create("db", "oak");
-        cluster.setAvailability("oak", NodeSpec.Availability.DRAIN);
-        assertThat(after(3600)).isEmpty();
-        cluster.setNodeState("oak", NodeStatus.State.DOWN);
-        assertThat(after(3600)).isEmpty();
-        cluster.setAvailability("oak", NodeSpec.Availability.ACTIVE);
-        assertThat(after(3600)).containsExactly("node oak: node is down");
+    void drainIsSilentUnlessAManagerStaysAway() {
+for (String node : List.of("elm", "oak")) {
+create("on-" + node, node);
+cluster.setAvailability(node, NodeSpec.Availability.DRAIN);
+assertThat(after(3600)).isEmpty();
+cluster.setNodeState(node, NodeStatus.State.DOWN);
+assertThat(after(900)).isEmpty();
+}
+assertThat(after(5)).containsExactly("node oak: node is down");
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.skep.common.NodeCondition;
 import io.skep.common.Timings;
 import io.skep.common.Timings.Operation;
 import io.skep.control.command.FeatureGate;
+import io.skep.control.command.NotificationCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
 import io.skep.manager.ManagerSettings.Start;
@@ -249,10 +250,18 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         server.start();
         logClusterEvents();
         store.watch(signer::committed);
+        store.watch(this::snapshotChangedChannels);
         consensus.onLeadership(changed -> signer.leadershipChanged());
         signer.leadershipChanged();
         var _ = plane.ready().whenComplete((ready, failure) -> peers.disconnect(NodeIdentity.MANAGER_NAME));
         plane.start(settings.start());
+    }
+
+    /** A manager that restarts without a quorum knows only its last snapshot, and needs the channels to report that. */
+    private void snapshotChangedChannels(Commit commit) {
+        if (NotificationCommands.changesSettings(commit)) {
+            var _ = consensus.rewriteWithCurrentKey();
+        }
     }
 
     private void logClusterEvents() {

@@ -62,20 +62,16 @@ final class QuorumAlarm {
     }
 
     private List<ObservedProblem> problems(ClusterState state, List<Member> members, Instant now) {
-        Node self = state.nodes().get(nodeId);
-        if (self == null || QuorumStatus.of(members).isAvailable()) {
+        if (QuorumStatus.of(members).isAvailable()) {
             return List.of();
         }
+        Node node = state.nodes().get(nodeId);
+        Subject self = node == null ? new Subject("node", nodeId, nodeId) : Subject.of(node);
         List<StatusFinding> findings = new ClusterStatus(state, state, members, now)
                 .findings().stream()
                         .filter(finding -> finding.category() == StatusFinding.Category.QUORUM)
                         .map(loss -> new StatusFinding(
-                                loss.severity(),
-                                loss.category(),
-                                Subject.of(self),
-                                loss.message(),
-                                loss.details(),
-                                loss.hints()))
+                                loss.severity(), loss.category(), self, loss.message(), loss.details(), loss.hints()))
                         .toList();
         return FindingCauses.problems(state, findings, now);
     }

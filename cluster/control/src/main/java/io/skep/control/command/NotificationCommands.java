@@ -8,6 +8,8 @@ import io.skep.control.model.Lookups;
 import io.skep.control.notification.ChannelValidation;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.store.ClusterState;
+import io.skep.store.Commit;
+import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ChannelSettings;
@@ -16,6 +18,8 @@ import io.skep.wire.CommandResult;
 import io.skep.wire.NotificationChannel;
 import io.skep.wire.UpdateNotifications;
 import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that configure notification channels and record their progress. */
 public final class NotificationCommands {
@@ -44,6 +48,21 @@ public final class NotificationCommands {
                     Code.NOT_FOUND, "notification channel " + name + " not found; see \"skep notify ls\"");
         }
         return channel;
+    }
+
+    /** Returns whether a commit adds, reconfigures or removes a channel. */
+    public static boolean changesSettings(Commit commit) {
+        for (Event<?> each : commit.events()) {
+            Event<NotificationChannel> event = each.as(Kind.NOTIFICATION_CHANNEL);
+            if (event != null && !settings(event.before()).equals(settings(event.after()))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static Optional<ChannelSettings> settings(@Nullable NotificationChannel channel) {
+        return Optional.ofNullable(channel).map(NotificationChannel::getSettings);
     }
 
     /** Keeps the undelivered messages, so that they arrive once a wrong password is corrected. */

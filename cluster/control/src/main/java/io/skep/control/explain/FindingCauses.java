@@ -71,7 +71,8 @@ public final class FindingCauses {
         this.state = state;
         this.now = now;
         this.unavailable = state.nodes().values().stream()
-                .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null).sorted(Comparator.comparing(FindingCauses::isDrained))
+                .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null)
+                .sorted(Comparator.comparing(FindingCauses::isDrained))
                 .toList();
         findings.forEach(this::index);
     }
@@ -151,7 +152,9 @@ public final class FindingCauses {
         }
         VolumeRecord volume = subject.type().equals("volume") ? state.volumes().get(subject.id()) : null;
         Node node = state.nodes().get(volume == null ? subject.id() : volume.getNodeId());
-        return node == null || isReady(node) || isNodeLoss(finding) ? "" : node.getId();
+        return node == null || isReady(node) || isNodeLoss(finding) || finding.category() == Category.QUORUM
+                ? ""
+                : node.getId();
     }
 
     private String failedDependency(Service service) {
@@ -225,9 +228,9 @@ public final class FindingCauses {
         Cluster cluster = state.cluster();
         Service service = state.services().get(finding.subject().id());
         Node node = state.nodes().get(finding.subject().id());
-// Dedicated managers are drained for good, and their loss still endangers the quorum.
-boolean drained = isNodeLoss(finding) && node != null && isDrained(node);
-boolean restarting =
+        // Dedicated managers are drained for good, and their loss still endangers the quorum.
+        boolean drained = isNodeLoss(finding) && node != null && isDrained(node);
+        boolean restarting =
                 cluster != null && cluster.getSpec().getAnnotations().containsLabels(RESTART_LABEL);
         boolean updating = service != null && service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
         return (drained || restarting || updating) && DISTURBED_BY_RESTARTS.contains(finding.category())
@@ -283,7 +286,9 @@ boolean restarting =
         return node.getStatus().getState() == NodeStatus.State.READY;
     }
 
+    /** A node without an engine is always drained, which is not planned work. */
     private static boolean isDrained(Node node) {
-        return node.getSpec().getAvailability() == NodeSpec.Availability.DRAIN;
+        return node.getSpec().getAvailability() == NodeSpec.Availability.DRAIN
+                && Nodes.withoutExecutor(node).isEmpty();
     }
 }

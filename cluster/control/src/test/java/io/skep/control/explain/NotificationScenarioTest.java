@@ -119,14 +119,14 @@ class NotificationScenarioTest {
 
     @Test
     void drainIsSilentUnlessAManagerStaysAway() {
-for (String node : List.of("elm", "oak")) {
-create("on-" + node, node);
-cluster.setAvailability(node, NodeSpec.Availability.DRAIN);
-assertThat(after(3600)).isEmpty();
-cluster.setNodeState(node, NodeStatus.State.DOWN);
-assertThat(after(900)).isEmpty();
-}
-assertThat(after(5)).containsExactly("node oak: node is down");
+        for (String node : List.of("elm", "oak")) {
+            create("on-" + node, node);
+            cluster.setAvailability(node, NodeSpec.Availability.DRAIN);
+            assertThat(after(3600)).isEmpty();
+            cluster.setNodeState(node, NodeStatus.State.DOWN);
+            assertThat(after(900)).isEmpty();
+        }
+        assertThat(after(5)).containsExactly("node oak: node is down");
     }
 
     @Test

@@ -55,8 +55,8 @@ class NotificationFaultsTest {
         List<LabHost> others =
                 swarm.managers().stream().filter(host -> host != leader).toList();
         LabHost survivor = others.getFirst();
-        survivor.docker("node", "update", "--availability=active", leader.name()).expect();
-HttpServer receiver = HttpServer.create(new InetSocketAddress(lab.gateway(), 0), 0, "/", this::receive);
+
+        HttpServer receiver = HttpServer.create(new InetSocketAddress(lab.gateway(), 0), 0, "/", this::receive);
         receiver.start();
         try (NotificationServers servers = new NotificationServers(lab.state(), lab.gateway())) {
             String url = "http://" + lab.gateway() + ":" + receiver.getAddress().getPort();
@@ -96,7 +96,7 @@ HttpServer receiver = HttpServer.create(new InetSocketAddress(lab.gateway(), 0),
             Await.until("a heartbeat", TIMEOUT, () -> heartbeats.get() > beats, heartbeats::toString);
             leader.restart();
             awaitMessage(servers, "Resolved: node " + leader.name());
-            
+
             assertThat(servers.ntfyMessages()).hasSize(8);
             assertThat(servers.mails()).hasSize(8);
             for (LabHost host : lab.hosts()) {

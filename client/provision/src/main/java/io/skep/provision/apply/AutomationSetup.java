@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Plans and applies {@link AutomationSections}. The API never returns credentials, so a manager compares each entry in
  * a dry run.
  */
-final class AutomationSetup {
+public final class AutomationSetup {
     private static final int FEATURE_LEVEL = 5;
     private static final String REGISTRY = "/skep/registry";
     private static final long REGISTRY_PORT = 5000;
@@ -45,7 +45,8 @@ final class AutomationSetup {
      *
      * @param manager null if no manager has a leader
      */
-    static ClusterPlan extend(ClusterPlan plan, AutomationSections wanted, @Nullable ApiClient manager, boolean prune)
+    public static ClusterPlan extend(
+            ClusterPlan plan, AutomationSections wanted, @Nullable ApiClient manager, boolean prune)
             throws IOException {
         if (wanted.equals(new AutomationSections(null, null, null, null))
                 || (manager == null
@@ -74,7 +75,7 @@ final class AutomationSetup {
                 plan.contexts());
     }
 
-    static void apply(
+    public static void apply(
             AutomationSections wanted, ApiClient manager, boolean prune, ProvisionProgress progress, Duration timeout)
             throws IOException {
         // A node reports its new feature level a moment after its restart.

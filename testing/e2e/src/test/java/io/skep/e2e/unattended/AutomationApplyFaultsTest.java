@@ -2,11 +2,25 @@ package io.skep.e2e.unattended;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.DebianLab;
-import io.skep.e2e.lab.ProvisionedLab;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.http.ApiClient;
+import io.skep.http.SocketEngineConnection;
+import io.skep.provision.apply.AutomationSetup;
+import io.skep.provision.apply.ProvisionProgress;
+import io.skep.provision.host.HostApis;
+import io.skep.provision.inventory.AutomationSections;
+import io.skep.provision.inventory.InventoryReader;
+import io.skep.provision.plan.ClusterPlan;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code registry}, {@code notifications}, {@code updates} and {@code stacks} in {@code cluster.yaml}. */
 @EnabledIfSystemProperty(
@@ -27,38 +41,78 @@ class AutomationApplyFaultsTest {
                 registry-logins: {"localhost:5001": {username: a, password-file: password}}
             """;
 
+    private static final ProvisionProgress SILENT = new ProvisionProgress() {
+        @Override
+        public void status(String subject, String text) {}
+
+        @Override
+        public void note(String text) {}
+    };
+
+    @TempDir
+    Path directory;
+
     @Test
     void appliesOnceAndShowsDifferences() throws IOException {
-        try (DebianLab lab = new DebianLab("autoa")) {
-            String host = "address: " + lab.addBare(1).getFirst().name() + ", role: manager";
-            ProvisionedLab cluster = new ProvisionedLab(lab);
-            String packages = "--package " + DebianLab.packages();
-            cluster.run(0, "echo honey >token; echo honey >password");
-            cluster.write(SETTINGS, host);
-            assertThat(cluster.apply(0, packages))
-                    .contains(
-                            "start the cluster registry",
-                            "add the notification channel phone",
-                            "add the git source of stack blog")
-                    .doesNotContain("honey");
-            assertThat(cluster.apply(0, packages)).containsIgnoringCase("no changes");
+        try (Lab lab = new Lab("autoa");
+                ApiClient api = startManager(lab)) {
+            Files.writeString(directory.resolve("token"), "honey\n");
+            Files.writeString(directory.resolve("password"), "honey\n");
+            assertThat(apply(api, SETTINGS))
+                    .containsExactly(
+                            "cluster: start the cluster registry",
+                            "cluster: add the notification channel phone",
+                            "cluster: add the notification channel mail",
+                            "cluster: change the defaults of image updates",
+                            "cluster: add the git source of stack blog");
 
-            cluster.run(0, "echo nectar >token");
-            cluster.write(SETTINGS.replace("3d", "4d"), host);
-            assertThat(cluster.apply(0, packages))
-                    .contains(
-                            "change the notification channel phone",
-                            "change the defaults of image updates",
-                            "change the git source of stack blog")
-                    .doesNotContain("channel mail", "nectar");
+            Files.writeString(directory.resolve("token"), "nectar\n");
+            assertThat(apply(api, SETTINGS.replace("3d", "4d")))
+                    .containsExactly(
+                            "cluster: change the notification channel phone",
+                            "cluster: change the defaults of image updates",
+                            "cluster: change the git source of stack blog");
 
-            cluster.write("updates: {window: nights}", host);
-            assertThat(cluster.apply(1, packages)).contains("cluster.yaml:2", "expected a time range");
+            assertThat(plan(api, "updates: {window: nights}", false).problems())
+                    .singleElement()
+                    .asString()
+                    .contains("cluster.yaml:3", "expected a time range");
 
-            cluster.write("notifications: {}\nstacks: {}", host);
-            assertThat(cluster.apply(0, packages)).contains("channel phone is not in the file");
-            assertThat(cluster.apply(0, "--prune " + packages)).contains("remove the git source of stack blog");
-            assertThat(cluster.apply(0, packages)).doesNotContain("not in the file");
+            String empty = "notifications: {}\nstacks: {}";
+            assertThat(plan(api, empty, false).changes()).isEmpty();
+            assertThat(plan(api, empty, false).warnings()).hasSize(3);
+            assertThat(apply(api, empty)).hasSize(3).allMatch(change -> change.startsWith("cluster: remove"));
         }
+    }
+
+    private static ApiClient startManager(Lab lab) {
+        LabHost host = lab.add(1);
+        host.startWithContainers();
+        new LabSwarm(lab).init(host);
+        return HostApis.overSsh(
+                () -> SocketEngineConnection.open(host.directory().resolve("docker.sock")));
+    }
+
+    /** Returns the planned changes, and checks that none is left afterwards. */
+    private List<String> apply(ApiClient api, String settings) throws IOException {
+        ClusterPlan plan = plan(api, settings, true);
+        AutomationSetup.apply(read(settings), api, true, SILENT, LabSwarm.SOON);
+        assertThat(plan(api, settings, true).changes()).isEmpty();
+        return plan.changes();
+    }
+
+    private ClusterPlan plan(ApiClient api, String settings, boolean prune) throws IOException {
+        return AutomationSetup.extend(
+                new ClusterPlan(List.of(), Map.of(), List.of(), List.of(), Map.of(), List.of(), "", Map.of()),
+                read(settings),
+                api,
+                prune);
+    }
+
+    private AutomationSections read(String settings) throws IOException {
+        return InventoryReader.read(Files.writeString(
+                        directory.resolve("cluster.yaml"),
+                        "name: home\nhosts: [{address: oak, role: manager}]\n" + settings))
+                .automation();
     }
 }

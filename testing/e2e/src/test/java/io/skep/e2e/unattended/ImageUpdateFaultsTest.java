@@ -9,9 +9,11 @@ import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -53,7 +55,11 @@ class ImageUpdateFaultsTest {
     private void followsVersions(String app) throws IOException {
         publish(app + ":1.0.0", "first", GOOD);
         String file = composeFile(app + ":1.0.0", "io.skep.update: patch");
-        host.skep("stack", "deploy", "--with-registry-auth", "-c", file, "shop").expect();
+        SkepCli.run(
+                        Shell.COMMAND_TIMEOUT,
+                        Map.of("DOCKER_HOST", host.socket(), "DOCKER_CONFIG", lab.state() + "/docker-config"),
+                        List.of("stack", "deploy", "--with-registry-auth", "-c", file, "shop"))
+                .expect();
         publish(app + ":1.0.1", "second", GOOD);
         host.skep("update", "ls", "--check").expect();
         awaitListing("shop +\\S+:1.0.1@\\S+ +succeeded");
@@ -68,7 +74,9 @@ class ImageUpdateFaultsTest {
         publish(app + ":1.0.2", "broken", BROKEN);
         assertThat(host.skep("update", "run").expectFailure()).contains("its data were restored", "non-zero exit");
         assertThat(versions("shop")).containsExactly("first", "second");
+        host.kill();
         host.restart();
+        swarm.assertAllReady(host);
         assertThat(host.skep("update", "run").expect()).contains("it failed before");
         assertThat(host.skep("status").out()).contains("1.0.2");
         assertDockerKeepsTheImage(file, "shop");
@@ -96,13 +104,14 @@ class ImageUpdateFaultsTest {
                         "--stop-grace-period=0s",
                         "--label=io.skep.update=digest",
                         "--mount=source=solo,target=/data,volume-label=io.skep.volume=ephemeral",
-                        "--mount=type=bind,source=/tmp,target=/host",
+                        "--mount=type=bind,source="
+                                + Files.createDirectory(host.directory().resolve("bind")) + ",target=/host",
                         app)
                 .expect();
         swarm.awaitRunning(host, "solo", 1);
         publish(app, "third", GOOD);
         host.skep("update", "ls", "--check").expect();
-        awaitListing("solo .* waiting: .*/tmp");
+        awaitListing("solo .* waiting: .*/host .*cannot be copied");
         assertThat(host.skep("status").out()).contains("cannot be updated to " + app);
         host.docker("service", "update", "-d", "--label-add=io.skep.safe-update=rolling", "solo")
                 .expect();

@@ -196,9 +196,9 @@ public final class ImageQueries {
         }
     }
 
-    /** Returns whether an image with this name exists. */
+    /** Returns whether an image with this name or full ID exists. */
     public boolean has(String name) {
-        return store.named(name).isPresent();
+        return (Reference.isDigest(name) ? store.search(name) : store.named(name)).isPresent();
     }
 
     /** Returns the details of an image ({@code docker image inspect}). */

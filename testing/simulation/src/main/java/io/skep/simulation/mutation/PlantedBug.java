@@ -39,8 +39,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "the leader skips authorization",
                     "authorization",
                     "control/CommandHandler",
-                    "CommandAuthorizer.require(transaction.state(), command);",
-                    ""),
+                    "CommandAuthorizer.require(transaction.state(), command); StackLock",
+                    "StackLock"),
             new PlantedBug(
                     "reads skip the read barrier",
                     "linearizable reads",

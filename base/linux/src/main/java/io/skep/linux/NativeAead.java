@@ -102,7 +102,7 @@ final class NativeAead {
 
         void transform(MemorySegment in, MemorySegment out) {
             long length = in.byteSize();
-            MemorySegment chunk = call.allocate(Math.min(length, CHUNK_BYTES));
+            MemorySegment chunk = call.buffer(Math.min(length, CHUNK_BYTES));
             for (long done = 0; done < length; done += CHUNK_BYTES) {
                 long count = Math.min(length - done, CHUNK_BYTES);
                 MemorySegment.copy(in, done, chunk, 0, count);

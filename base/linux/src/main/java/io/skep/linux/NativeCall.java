@@ -1,5 +1,9 @@
 package io.skep.linux;
 
+import java.util.Queue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -35,6 +39,11 @@ final class NativeCall implements AutoCloseable {
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG, LONG), Linker.Option.captureCallState("errno"));
 
+    private static final int BUFFER_BYTES = 128 << 10;
+    private static final Semaphore UNALLOCATED_BUFFERS = new Semaphore(4);
+    private static final Queue<MemorySegment> SPARE_BUFFERS = new ConcurrentLinkedQueue<>();
+
+    private @Nullable MemorySegment borrowed;
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment scratch = arena.allocate(SCRATCH_BYTES, 8);
     private final MemorySegment error = scratch.asSlice(0, ERROR_LAYOUT.byteSize());
@@ -53,6 +62,21 @@ final class NativeCall implements AutoCloseable {
         MemorySegment memory = scratch.asSlice(used, bytes);
         used += aligned(bytes);
         return memory;
+    }
+
+    /**
+     * Returns memory with arbitrary contents, for bulk data. It is one of a few shared buffers if possible, because
+     * allocating and zeroing memory takes as long as encrypting it.
+     */
+    MemorySegment buffer(long bytes) {
+        if (borrowed != null || bytes <= SCRATCH_BYTES || bytes > BUFFER_BYTES) {
+            return allocate(bytes);
+        }
+        borrowed = SPARE_BUFFERS.poll();
+        if (borrowed == null && UNALLOCATED_BUFFERS.tryAcquire()) {
+            borrowed = Arena.global().allocate(BUFFER_BYTES, 8);
+        }
+        return borrowed == null ? allocate(bytes) : borrowed.asSlice(0, bytes);
     }
 
     private static long aligned(long bytes) {
@@ -127,5 +151,8 @@ final class NativeCall implements AutoCloseable {
     @Override
     public void close() {
         arena.close();
+        if (borrowed != null) {
+            SPARE_BUFFERS.add(borrowed);
+        }
     }
 }

@@ -54,7 +54,7 @@ public final class NativeSha256 extends MessageDigest {
     protected void engineUpdate(byte[] bytes, int offset, int length) {
         try (NativeCall call = new NativeCall()) {
             MemorySegment now = state(call);
-            MemorySegment piece = call.allocate(length);
+            MemorySegment piece = call.buffer(length);
             MemorySegment.copy(bytes, offset, piece, ValueLayout.JAVA_BYTE, 0, length);
             var _ = call.call(functions.update(), now.address(), piece.address(), length);
             state = now.toArray(ValueLayout.JAVA_BYTE);

@@ -1,5 +1,7 @@
 package io.skep.linux;
 
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import java.security.GeneralSecurityException;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
@@ -28,6 +30,23 @@ public final class NativeTlsCiphers extends Provider {
     public static synchronized void install() {
         if (Security.getProvider(NAME) == null) {
             var _ = Security.insertProviderAt(new NativeTlsCiphers(), 1);
+            orderHttpsSuites(CipherPreference.ofHost());
+        }
+    }
+
+    /** Sets the order in which {@code HttpsURLConnection} offers cipher suites, unless the user has. */
+    private static void orderHttpsSuites(CipherPreference preference) {
+        if (!preference.prefersChaCha()) {
+            return;
+        }
+        try {
+            // The default context would load all public root certificates.
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[0], null);
+            List<String> defaults = List.of(context.getSocketFactory().getDefaultCipherSuites());
+            System.getProperties().putIfAbsent("https.cipherSuites", String.join(",", preference.order(defaults, defaults)));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime does not support TLS", e);
         }
     }
 

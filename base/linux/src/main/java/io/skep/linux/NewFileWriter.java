@@ -27,7 +27,7 @@ public final class NewFileWriter implements AutoCloseable {
     /** Appends bytes. */
     public void write(byte[] bytes) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            MemorySegment left = call.allocate(bytes.length).copyFrom(MemorySegment.ofArray(bytes));
+            MemorySegment left = call.buffer(bytes.length).copyFrom(MemorySegment.ofArray(bytes));
             while (left.byteSize() > 0) {
                 left = left.asSlice(LinuxPipes.write(descriptor, left));
             }

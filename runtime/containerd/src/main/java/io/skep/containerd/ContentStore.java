@@ -39,6 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ContentStore {
     private static final Logger LOG = LoggerFactory.getLogger(ContentStore.class);
+    private static final int FILE_BUFFER_BYTES = 256 << 10;
 
     private final Containerd containerd;
 
@@ -318,6 +319,24 @@ public final class ContentStore {
     /** Writes a blob to a stream. */
     public void copy(String digest, OutputStream out) throws IOException {
         copy(ReadContentRequest.newBuilder().setDigest(digest).build(), out);
+    }
+
+    /** Writes a blob to a stream from its file if that is accessible, which is much cheaper for a large one. */
+    public void copyFromFile(String digest, OutputStream out) throws IOException {
+        // The directory also has the blobs of other namespaces.
+        Optional<Path> file = info(digest)
+                .flatMap(known -> containerd.blobFiles().file(known.getDigest()))
+                .filter(Files::isReadable);
+        if (file.isEmpty()) {
+            copy(digest, out);
+            return;
+        }
+        try (InputStream in = Files.newInputStream(file.get())) {
+            byte[] buffer = new byte[FILE_BUFFER_BYTES];
+            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                out.write(buffer, 0, count);
+            }
+        }
     }
 
     /** Writes a blob of a known size to a stream, from an offset on. */

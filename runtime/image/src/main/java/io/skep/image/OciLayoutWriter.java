@@ -1,5 +1,6 @@
 package io.skep.image;
 
+import com.google.common.io.CountingOutputStream;
 import io.skep.common.MediaTypes;
 import io.skep.containerd.ContentStore;
 import io.skep.image.oci.ContentDescriptor;
@@ -27,20 +28,31 @@ final class OciLayoutWriter {
     static final String TAG_ANNOTATION = "org.opencontainers.image.ref.name";
     private static final int FILE_MODE = 0444;
     private static final int DIRECTORY_MODE = 0755;
+    private static final int RECORD_BYTES = 512;
 
     private final ContentStore contents;
-    private final TarArchiveOutputStream tar;
+    private final CountingOutputStream out;
     private final Set<String> written = new HashSet<>();
     private final List<Object> index = new ArrayList<>();
     private final List<Object> lists = new ArrayList<>();
 
     OciLayoutWriter(ContentStore contents, OutputStream out) throws IOException {
         this.contents = contents;
-        tar = new TarArchiveOutputStream(out, StandardCharsets.UTF_8.name());
-        tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_POSIX);
-        tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
+        this.out = new CountingOutputStream(out);
         writeDirectory("blobs/");
         writeDirectory(BLOBS);
+    }
+
+    /** The library writes only the headers: it would pass a file's data on in pieces of 512 bytes. */
+    private void writeHeader(TarArchiveEntry entry) throws IOException {
+        TarArchiveOutputStream tar = new TarArchiveOutputStream(out, StandardCharsets.UTF_8.name());
+        tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_POSIX);
+        tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
+        tar.putArchiveEntry(entry);
+    }
+
+    private void endFile() throws IOException {
+        out.write(new byte[Math.floorMod(-out.getCount(), RECORD_BYTES)]);
     }
 
     static String path(String digest) {
@@ -51,8 +63,7 @@ final class OciLayoutWriter {
         TarArchiveEntry entry = new TarArchiveEntry(name);
         entry.setMode(DIRECTORY_MODE);
         entry.setModTime(0);
-        tar.putArchiveEntry(entry);
-        tar.closeArchiveEntry();
+        writeHeader(entry);
     }
 
     private void beginFile(String name, long size) throws IOException {
@@ -60,22 +71,26 @@ final class OciLayoutWriter {
         entry.setMode(FILE_MODE);
         entry.setModTime(0);
         entry.setSize(size);
-        tar.putArchiveEntry(entry);
+ writeHeader(entry);
     }
 
     private void writeJson(String name, Object value) throws IOException {
         byte[] bytes = OciJson.write(value);
         beginFile(name, bytes.length);
-        tar.write(bytes);
-        tar.closeArchiveEntry();
+        out.write(bytes);
+endFile();
     }
 
     /** Writes a blob unless the archive already contains it. */
     void writeBlob(ContentDescriptor content) throws IOException {
         if (written.add(content.digest())) {
             beginFile(path(content.digest()), content.size());
-            contents.copy(content.digest(), tar);
-            tar.closeArchiveEntry();
+            long start = out.getCount();
+contents.copyFromFile(content.digest(), out);
+if (out.getCount() - start != content.size()) {
+throw new IOException("blob " + content.digest() + " has " + (out.getCount() - start) + " bytes instead of " + content.size() + "; remove its image, and pull or load it again");
+}
+endFile();
         }
     }
 
@@ -121,7 +136,7 @@ final class OciLayoutWriter {
         layout.put("mediaType", MediaTypes.OCI_INDEX);
         layout.put("manifests", index);
         writeJson("index.json", layout);
-        tar.finish();
-        tar.flush();
+        out.write(new byte[2 * RECORD_BYTES]);
+        out.flush();
     }
 }

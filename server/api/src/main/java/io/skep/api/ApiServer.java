@@ -87,6 +87,7 @@ public final class ApiServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
     private static final int CONNECTIONS_MAX = 4096;
     private static final int HEAD_BYTES_MAX = 1 << 18;
+    private static final int CHUNK_BYTES_MAX = 1 << 16;
     private static final Duration FOLLOW_INTERVAL = Duration.ofSeconds(1);
 
     private final RequestAuthenticator authenticator;
@@ -436,6 +437,7 @@ public final class ApiServer implements AutoCloseable {
                 .addFirst(new FlushConsolidationHandler(
                         FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true))
                 .addLast(new HttpServerCodec(new HttpDecoderConfig()
+                        .setMaxChunkSize(CHUNK_BYTES_MAX)
                         .setMaxInitialLineLength(HEAD_BYTES_MAX)
                         .setMaxHeaderSize(HEAD_BYTES_MAX)))
                 .addLast(new HttpConnection(authenticator, commonHeaders));

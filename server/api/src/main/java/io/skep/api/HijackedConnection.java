@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import java.nio.ByteBuffer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -34,6 +35,7 @@ final class HijackedConnection implements DuplexStream {
     private final Channel channel;
     private final ResponseWriter outgoing;
     private final HttpHeaders request;
+    private final boolean http2;
     private final Map<String, String> headers;
     private final CountDownLatch begun = new CountDownLatch(1);
     private final Deque<byte[]> queue = new ArrayDeque<>();
@@ -54,6 +56,7 @@ final class HijackedConnection implements DuplexStream {
         this.channel = channel;
         this.outgoing = new ResponseWriter(channel);
         this.request = request;
+this.http2 = isHttp2(request);
         this.headers = headers;
     }
 
@@ -73,7 +76,7 @@ final class HijackedConnection implements DuplexStream {
                     .append("\r\n");
             if (upgrade) {
                 head.append("Connection: Upgrade\r\nUpgrade: ")
-                        .append(isHttp2(request) ? "h2c" : "tcp")
+                        .append(http2 ? "h2c" : "tcp")
                         .append("\r\n");
             }
         }
@@ -128,7 +131,7 @@ final class HijackedConnection implements DuplexStream {
         while (queue.isEmpty() && !inputEnded && !ended) {
             wait();
         }
-        byte[] piece = queue.poll();
+        byte[] piece = http2 && queue.size() > 1 ? takeAll() : queue.poll();
         if (piece == null) {
             if (!inputEnded) {
                 throw new IOException("client disconnected");
@@ -142,6 +145,14 @@ final class HijackedConnection implements DuplexStream {
         return piece;
     }
 
+    /** Joins the queued pieces, because each one passes through two more threads on its way to gRPC. */
+    private byte[] takeAll() {
+        ByteBuffer all = ByteBuffer.allocate(queuedBytes);
+        queue.forEach(all::put);
+        queue.clear();
+        return all.array();
+    }
+
     synchronized void received(ByteBuf bytes) {
         byte[] piece = new byte[bytes.readableBytes()];
         bytes.readBytes(piece);
@@ -151,22 +162,22 @@ final class HijackedConnection implements DuplexStream {
         if (queuedBytes >= QUEUE_BYTES_MAX) {
             channel.config().setAutoRead(false);
         }
-        notifyAll();
     }
 
     /**
-     * Called when all available input has been read. A BuildKit client writes each file name separately, and waking
+     * Called when all available input has been read, and wakes the reader. A BuildKit client writes each file name separately, and waking
      * three threads per name costs more than transferring the file. Reading therefore pauses briefly after a series of
      * small reads, to batch them.
      */
     synchronized void drained() {
+        notifyAll();
         long nowNanos = System.nanoTime();
         boolean trickles = drainedBytes < TRICKLE_BYTES && nowNanos - drainedNanos < 2 * GATHER_NANOS;
         trickleCount = trickles ? trickleCount + 1 : 0;
         drainedBytes = 0;
         drainedNanos = nowNanos;
         if (trickleCount >= TRICKLE_COUNT_MIN
-                && isHttp2(request)
+                && http2
                 && channel.config().isAutoRead()) {
             channel.config().setAutoRead(false);
             var _ = channel.eventLoop().schedule(this::resume, GATHER_NANOS, TimeUnit.NANOSECONDS);
@@ -187,7 +198,7 @@ final class HijackedConnection implements DuplexStream {
     synchronized void inputEnded() {
         inputEnded = true;
         notifyAll();
-        if (isHttp2(request)) {
+        if (http2) {
             // HTTP/2 has no half-closed connections, and there may be no reader to notice the end of input.
             var _ = channel.close();
         }

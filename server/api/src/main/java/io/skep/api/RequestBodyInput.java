@@ -23,6 +23,7 @@ final class RequestBodyInput extends InputStream {
     private int queuedBytes;
     private int position;
     private boolean paused;
+    private boolean wakeScheduled;
     private boolean ended;
     private @Nullable IOException failure;
 
@@ -43,6 +44,15 @@ final class RequestBodyInput extends InputStream {
             paused = true;
             channel.config().setAutoRead(false);
         }
+        if (!wakeScheduled) {
+            // Once for all chunks of this read: waking a virtual thread costs more than decrypting a TLS record.
+            wakeScheduled = true;
+            channel.eventLoop().execute(this::wake);
+        }
+    }
+
+    private synchronized void wake() {
+        wakeScheduled = false;
         notifyAll();
     }
 
@@ -82,21 +92,25 @@ final class RequestBodyInput extends InputStream {
                 throw interrupted;
             }
         }
-        byte[] piece = pieces.peek();
-        if (piece == null) {
+        if (pieces.isEmpty()) {
             if (failure != null) {
                 throw failure;
             }
             return -1;
         }
-        int count = Math.min(length, piece.length - position);
-        System.arraycopy(piece, position, bytes, offset, count);
-        position += count;
-        queuedBytes -= count;
-        if (position == piece.length) {
-            pieces.remove();
-            position = 0;
+        int count = 0;
+        while (count < length && !pieces.isEmpty()) {
+            byte[] piece = pieces.element();
+            int taken = Math.min(length - count, piece.length - position);
+            System.arraycopy(piece, position, bytes, offset + count, taken);
+            position += taken;
+            count += taken;
+            if (position == piece.length) {
+                pieces.remove();
+                position = 0;
+            }
         }
+        queuedBytes -= count;
         if (paused && queuedBytes <= QUEUED_BYTES_MAX / 2) {
             paused = false;
             channel.config().setAutoRead(true);

@@ -1,5 +1,7 @@
 package io.skep.api;
 
+import io.skep.linux.CipherPreference;
+import io.skep.certs.x509.P256SignatureProvider;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -32,10 +34,12 @@ public final class TlsContexts {
             throws SSLException {
         // Images, build contexts and volume data pass through the API.
         NativeTlsCiphers.install();
+P256SignatureProvider.prefer();
         TlsIdentity identity = new TlsIdentity(material, clock);
         SslContextBuilder builder = SslContextBuilder.forServer(identity.keyManager())
                 .sslProvider(SslProvider.JDK)
-                .protocols("TLSv1.3", "TLSv1.2")
+.ciphers(null, (_, defaults, supported) -> CipherPreference.ofHost().order(defaults, supported).toArray(String[]::new))
+.protocols("TLSv1.3", "TLSv1.2")
                 .sessionTimeout(TlsIdentity.SESSION_SECONDS);
         if (verifyClients) {
             builder.trustManager(identity.clientTrust()).clientAuth(ClientAuth.REQUIRE);

@@ -1,5 +1,7 @@
 package io.skep.e2e.install;
 
+import java.time.Duration;
+import java.util.Map;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.e2e.lab.DebianLab;
@@ -87,7 +89,7 @@ final class InstallerLab implements AutoCloseable {
 
     /** Runs commands in the user's home, with the release's address in {@code $URL}. */
     Shell.Result asUser(String lines) {
-        return Shell.run(
+        return Shell.run(Duration.ofMinutes(10), Map.of(), List.of(
                 "setpriv",
                 "--reuid=nobody",
                 "--regid=nogroup",
@@ -103,7 +105,7 @@ final class InstallerLab implements AutoCloseable {
                 "URL=" + url(),
                 "sh",
                 "-ec",
-                lines);
+                lines));
     }
 
     /** Lists everything in the user's home but its empty directories. */

@@ -1,5 +1,7 @@
 package io.skep.daemon;
 
+import java.util.Base64;
+import io.skep.http.JsonText;
 import io.skep.api.ApiServer;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
@@ -19,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The training run for the JVM's AOT cache, which makes the daemon and its first container start in a fraction of the
+ * The training run for the JVM's AOT cache, which makes the daemon, its first container and its first build start in a fraction of the
  * time. The build runs it.
  *
  * <p>It starts a daemon twice to load the classes that a real one needs. The first run creates a single-manager cluster
@@ -42,6 +44,7 @@ final class Training {
             "/containers/json",
             "/images/json",
             "/volumes",
+            "/skep/status",
             "/unknown");
     /** A service whose image is in a nonexistent registry. */
     private static final String SERVICE = """
@@ -54,6 +57,16 @@ final class Training {
     private static final String CONTAINER = """
             {"Image": "trained", "Cmd": ["/busybox", "echo", "trained"], "ExposedPorts": {"80/tcp": {}},
              "HostConfig": {"PortBindings": {"80/tcp": [{}]}, "NetworkMode": \"""";
+
+    private static final String DOCKERFILE = """
+            FROM scratch AS first
+            COPY busybox /
+            RUN --network=none ["/busybox", "touch", "/built"]
+            FROM scratch
+            COPY --from=first /built /
+            ENV MODE=trained
+            CMD ["/built"]
+            """;
 
     private final Path directory;
     private final Path socket;
@@ -80,6 +93,7 @@ final class Training {
             training.request("POST", "/services/create", SERVICE);
             training.readAll();
             training.runContainer(arguments[1]);
+            training.build();
         });
         int second = training.runDaemon(training::readAll);
         System.exit(Math.max(first, second));
@@ -121,6 +135,23 @@ final class Training {
         request("GET", "/containers/trained/logs?stdout=1", "");
         request("GET", "/containers/trained/json", "");
         request("DELETE", "/containers/trained?force=1", "");
+    }
+
+    /** Runs a build through a BuildKit session. Only its last step fails, the push to a nonexistent registry. */
+    private void build() {
+        if (!Files.isExecutable(BUSYBOX)) {
+            return;
+        }
+        Path context = directory.resolve("context");
+        try {
+            Files.copy(BUSYBOX, Files.createDirectory(context).resolve("busybox"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        request("POST", "/skep/build", JsonText.compactWithoutNulls(Map.of(
+                "Name", "127.0.0.1:1/built:1",
+                "Dockerfile", Base64.getEncoder().encodeToString(DOCKERFILE.getBytes(StandardCharsets.US_ASCII)),
+                "Directories", Map.of("context", context.toString()))));
     }
 
     private static byte[] archive() {

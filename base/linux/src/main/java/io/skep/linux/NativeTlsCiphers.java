@@ -1,7 +1,5 @@
 package io.skep.linux;
 
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import java.security.GeneralSecurityException;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
@@ -10,6 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.crypto.Cipher;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 
 /**
  * A security provider that makes the JDK's TLS encrypt large records with the host's libcrypto. The JVM uses the CPU's
@@ -44,7 +44,8 @@ public final class NativeTlsCiphers extends Provider {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[0], null);
             List<String> defaults = List.of(context.getSocketFactory().getDefaultCipherSuites());
-            System.getProperties().putIfAbsent("https.cipherSuites", String.join(",", preference.order(defaults, defaults)));
+            System.getProperties()
+                    .putIfAbsent("https.cipherSuites", String.join(",", preference.order(defaults, defaults)));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java runtime does not support TLS", e);
         }

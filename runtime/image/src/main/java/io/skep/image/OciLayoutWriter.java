@@ -71,14 +71,14 @@ final class OciLayoutWriter {
         entry.setMode(FILE_MODE);
         entry.setModTime(0);
         entry.setSize(size);
- writeHeader(entry);
+        writeHeader(entry);
     }
 
     private void writeJson(String name, Object value) throws IOException {
         byte[] bytes = OciJson.write(value);
         beginFile(name, bytes.length);
         out.write(bytes);
-endFile();
+        endFile();
     }
 
     /** Writes a blob unless the archive already contains it. */
@@ -86,11 +86,12 @@ endFile();
         if (written.add(content.digest())) {
             beginFile(path(content.digest()), content.size());
             long start = out.getCount();
-contents.copyFromFile(content.digest(), out);
-if (out.getCount() - start != content.size()) {
-throw new IOException("blob " + content.digest() + " has " + (out.getCount() - start) + " bytes instead of " + content.size() + "; remove its image, and pull or load it again");
-}
-endFile();
+            contents.copyFromFile(content.digest(), out);
+            if (out.getCount() - start != content.size()) {
+                throw new IOException("blob " + content.digest() + " has " + (out.getCount() - start)
+                        + " bytes instead of " + content.size() + "; remove its image, and pull or load it again");
+            }
+            endFile();
         }
     }
 

@@ -1,6 +1,5 @@
 package io.skep.api;
 
-import java.nio.ByteBuffer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -9,6 +8,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.skep.api.http.Call;
 import io.skep.api.http.DuplexStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -56,7 +56,7 @@ final class HijackedConnection implements DuplexStream {
         this.channel = channel;
         this.outgoing = new ResponseWriter(channel);
         this.request = request;
-this.http2 = isHttp2(request);
+        this.http2 = isHttp2(request);
         this.headers = headers;
     }
 
@@ -165,9 +165,9 @@ this.http2 = isHttp2(request);
     }
 
     /**
-     * Called when all available input has been read, and wakes the reader. A BuildKit client writes each file name separately, and waking
-     * three threads per name costs more than transferring the file. Reading therefore pauses briefly after a series of
-     * small reads, to batch them.
+     * Called when all available input has been read, and wakes the reader. A BuildKit client writes each file name
+     * separately, and waking three threads per name costs more than transferring the file. Reading therefore pauses
+     * briefly after a series of small reads, to batch them.
      */
     synchronized void drained() {
         notifyAll();
@@ -176,9 +176,7 @@ this.http2 = isHttp2(request);
         trickleCount = trickles ? trickleCount + 1 : 0;
         drainedBytes = 0;
         drainedNanos = nowNanos;
-        if (trickleCount >= TRICKLE_COUNT_MIN
-                && http2
-                && channel.config().isAutoRead()) {
+        if (trickleCount >= TRICKLE_COUNT_MIN && http2 && channel.config().isAutoRead()) {
             channel.config().setAutoRead(false);
             var _ = channel.eventLoop().schedule(this::resume, GATHER_NANOS, TimeUnit.NANOSECONDS);
         }

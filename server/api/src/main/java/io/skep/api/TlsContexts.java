@@ -1,13 +1,13 @@
 package io.skep.api;
 
-import io.skep.linux.CipherPreference;
-import io.skep.certs.x509.P256SignatureProvider;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.certs.x509.P256SignatureProvider;
+import io.skep.linux.CipherPreference;
 import io.skep.linux.NativeTlsCiphers;
 import java.time.InstantSource;
 import javax.net.ssl.SSLException;
@@ -34,12 +34,16 @@ public final class TlsContexts {
             throws SSLException {
         // Images, build contexts and volume data pass through the API.
         NativeTlsCiphers.install();
-P256SignatureProvider.prefer();
+        P256SignatureProvider.prefer();
         TlsIdentity identity = new TlsIdentity(material, clock);
         SslContextBuilder builder = SslContextBuilder.forServer(identity.keyManager())
                 .sslProvider(SslProvider.JDK)
-.ciphers(null, (_, defaults, supported) -> CipherPreference.ofHost().order(defaults, supported).toArray(String[]::new))
-.protocols("TLSv1.3", "TLSv1.2")
+                .ciphers(
+                        null,
+                        (_, defaults, supported) -> CipherPreference.ofHost()
+                                .order(defaults, supported)
+                                .toArray(String[]::new))
+                .protocols("TLSv1.3", "TLSv1.2")
                 .sessionTimeout(TlsIdentity.SESSION_SECONDS);
         if (verifyClients) {
             builder.trustManager(identity.clientTrust()).clientAuth(ClientAuth.REQUIRE);

@@ -1,7 +1,5 @@
 package io.skep.daemon;
 
-import java.util.Base64;
-import io.skep.http.JsonText;
 import io.skep.api.ApiServer;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
@@ -9,6 +7,7 @@ import io.skep.config.HostEnvironment;
 import io.skep.config.LoadedConfiguration;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
+import io.skep.http.JsonText;
 import io.skep.http.SocketEngineConnection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,12 +16,13 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
 /**
- * The training run for the JVM's AOT cache, which makes the daemon, its first container and its first build start in a fraction of the
- * time. The build runs it.
+ * The training run for the JVM's AOT cache, which makes the daemon, its first container and its first build start in a
+ * fraction of the time. The build runs it.
  *
  * <p>It starts a daemon twice to load the classes that a real one needs. The first run creates a single-manager cluster
  * on loopback and a service; the second restarts from that state. A failed request is not an error, it only makes the
@@ -148,10 +148,14 @@ final class Training {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        request("POST", "/skep/build", JsonText.compactWithoutNulls(Map.of(
-                "Name", "127.0.0.1:1/built:1",
-                "Dockerfile", Base64.getEncoder().encodeToString(DOCKERFILE.getBytes(StandardCharsets.US_ASCII)),
-                "Directories", Map.of("context", context.toString()))));
+        request(
+                "POST",
+                "/skep/build",
+                JsonText.compactWithoutNulls(Map.of(
+                        "Name", "127.0.0.1:1/built:1",
+                        "Dockerfile",
+                                Base64.getEncoder().encodeToString(DOCKERFILE.getBytes(StandardCharsets.US_ASCII)),
+                        "Directories", Map.of("context", context.toString()))));
     }
 
     private static byte[] archive() {

@@ -334,18 +334,21 @@ final class ClusterFaultsTest {
 
     /** The hosts share this machine's CPUs, so a sleep simulates the installation time of a slow host. */
     @Test
-    void measuresAPlanWithoutChanges() throws IOException {
-        int count = Integer.getInteger("skep.cluster.hosts", 10);
+    void plansTenHostsWithoutChanges() throws IOException {
         try (DebianLab lab = new DebianLab("clp")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
-            List<String> names = lab.addBare(IntStream.rangeClosed(1, count).toArray()).stream().map(DebianHost::name).toList();
+            List<String> names = lab.addBare(IntStream.rangeClosed(1, 10).toArray()).stream()
+                    .map(DebianHost::name)
+                    .toList();
             String options = "--package " + packages(lab);
             laptop.run(0, "skep cluster init " + String.join(" ", names));
             laptop.apply(0, options);
             for (int round = 0; round < 5; round++) {
-                String output = laptop.run(0, "TIMEFORMAT='%R s; client CPU %U + %S s'; time skep cluster plan " + options);
+                String output =
+                        laptop.run(0, "TIMEFORMAT='%R s; client CPU %U + %S s'; time skep cluster plan " + options);
                 assertThat(output).startsWith("No changes.");
-                System.out.println("plan for " + count + " hosts: " + output.lines().toList().getLast());
+                System.out.println(
+                        "plan for 10 hosts: " + output.lines().toList().getLast());
             }
         }
     }

@@ -1,7 +1,5 @@
 package io.skep.e2e.install;
 
-import java.time.Duration;
-import java.util.Map;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.e2e.lab.DebianLab;
@@ -11,7 +9,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
@@ -89,23 +89,26 @@ final class InstallerLab implements AutoCloseable {
 
     /** Runs commands in the user's home, with the release's address in {@code $URL}. */
     Shell.Result asUser(String lines) {
-        return Shell.run(Duration.ofMinutes(10), Map.of(), List.of(
-                "setpriv",
-                "--reuid=nobody",
-                "--regid=nogroup",
-                "--clear-groups",
-                "env",
-                "-i",
-                "-C",
-                home().toString(),
-                "HOME=" + home(),
-                "PATH=" + directory.resolve("tools"),
-                "SHELL=/bin/bash",
-                "SKEP_TRAIN=no",
-                "URL=" + url(),
-                "sh",
-                "-ec",
-                lines));
+        return Shell.run(
+                Duration.ofMinutes(10),
+                Map.of(),
+                List.of(
+                        "setpriv",
+                        "--reuid=nobody",
+                        "--regid=nogroup",
+                        "--clear-groups",
+                        "env",
+                        "-i",
+                        "-C",
+                        home().toString(),
+                        "HOME=" + home(),
+                        "PATH=" + directory.resolve("tools"),
+                        "SHELL=/bin/bash",
+                        "SKEP_TRAIN=no",
+                        "URL=" + url(),
+                        "sh",
+                        "-ec",
+                        lines));
     }
 
     /** Lists everything in the user's home but its empty directories. */

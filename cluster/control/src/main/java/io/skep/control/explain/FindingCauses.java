@@ -65,7 +65,8 @@ public final class FindingCauses {
     /** The unavailable node that a service waits for, by service ID. */
     private final Map<String, String> lostByService = new LinkedHashMap<>();
 
-    private final Set<String> stacksWithNotice = new LinkedHashSet<>();
+    /** The stacks whose failed deployment a notice has reported. */
+private final Set<String> stacksWithNotice = new LinkedHashSet<>();
 
     private FindingCauses(ClusterState state, List<StatusFinding> findings, Instant now) {
         this.state = state;
@@ -93,7 +94,7 @@ public final class FindingCauses {
     private void index(StatusFinding finding) {
         Subject subject = finding.subject();
         if (finding.isSilent()) {
-            if (subject.equals(Subject.stack(subject.name()))) {
+            if (finding.severity() != Severity.NOTICE && subject.equals(Subject.stack(subject.name()))) {
                 stacksWithNotice.add(subject.name());
             }
         } else if (isNodeLoss(finding)

@@ -1,5 +1,6 @@
 package io.skep.network;
 
+import java.util.Set;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;
@@ -234,6 +235,14 @@ public final class Networks implements AutoCloseable {
                 .sorted(Comparator.comparing((NetworkRecord each) -> Times.of(each.getCreated()))
                         .reversed()
                         .thenComparing(NetworkRecord::getName))
+                .toList();
+    }
+
+    /** Returns the networks with these names. Unlike {@link #all}, it does not list their containers. */
+    public List<NetworkRecord> named(Set<String> names) {
+        return store.all().stream()
+                .filter(each -> names.contains(each.name()))
+                .map(LocalNetwork::record)
                 .toList();
     }
 

@@ -295,9 +295,8 @@ final class TaskNetworks {
                 .collect(Collectors.toSet());
         lock.lock();
         try {
-            for (NetworkRecord network : networks.get().all()) {
-                if (names.contains(network.getName())
-                        && network.getScope().equals(Networks.SCOPE_SWARM)
+            for (NetworkRecord network : local.named(names)) {
+                if (network.getScope().equals(Networks.SCOPE_SWARM)
                         && !network.getIngress()
                         && containers.get().find(each -> needs(each, network)) == null) {
                     remove(network);

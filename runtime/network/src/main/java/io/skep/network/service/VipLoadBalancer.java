@@ -1,5 +1,6 @@
 package io.skep.network.service;
 
+import java.util.stream.Collectors;
 import io.skep.common.Subnet;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkInventory;
@@ -182,8 +183,8 @@ final class VipLoadBalancer {
             // Update containers concurrently: in each transaction, the kernel waits a few milliseconds for packets in
             // flight.
             try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-                containers.forEach((container, attached) -> each.execute(() -> {
-                    try {
+affectedBy(all).forEach((container, attached) -> each.execute(() -> {
+try {
                         update(attached, all, false);
                     } catch (IOException e) {
                         LOG.warn(
@@ -198,7 +199,19 @@ final class VipLoadBalancer {
         }
     }
 
-    /** @param first whether there may be rules that an earlier engine left; they are replaced in the same step */
+    /** Returns the containers in the services' networks, and those whose table may have to be created. */
+private Map<String, AttachedContainer> affectedBy(Set<Service> changes) {
+Set<String> networks = changes.stream().map(Service::network).collect(Collectors.toSet());
+Map<String, AttachedContainer> affected = new HashMap<>();
+containers.forEach((container, attached) -> {
+if (!attached.hasTable || !Collections.disjoint(networks, attached.attachment.networks())) {
+affected.put(container, attached);
+}
+});
+return affected;
+}
+
+/** @param first whether there may be rules that an earlier engine left; they are replaced in the same step */
     private void update(AttachedContainer attached, Collection<Service> all, boolean first) throws IOException {
         List<Service> differing = (attached.hasTable ? all : services.keySet())
                 .stream()

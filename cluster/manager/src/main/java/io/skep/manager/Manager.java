@@ -365,18 +365,21 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     @Override
     public ClusterState read() {
         long startNanos = System.nanoTime();
-        ClusterState state = leadsAlone() ? store.state() : awaitLeader(orRemotely(plane.read(), plane.remoteState()::read));
-timings.finished(Operation.STORE_READ, "", startNanos);
-return state;
-}
+        ClusterState state =
+                leadsAlone() ? store.state() : awaitLeader(orRemotely(plane.read(), plane.remoteState()::read));
+        timings.finished(Operation.STORE_READ, "", startNanos);
+        return state;
+    }
 
-/**
- * The only member has applied every write that anyone has seen, so its reads need not queue behind the entries that
- * are being applied.
- */
-private boolean leadsAlone() {
-return consensus.leadership().ready() && consensus.members().size() == 1 && !consensus.stopped().isDone();
-}
+    /**
+     * The only member has applied every write that anyone has seen, so its reads need not queue behind the entries that
+     * are being applied.
+     */
+    private boolean leadsAlone() {
+        return consensus.leadership().ready()
+                && consensus.members().size() == 1
+                && !consensus.stopped().isDone();
+    }
 
     @Override
     public ClusterState localState() {

@@ -1,6 +1,5 @@
 package io.skep.network;
 
-import java.util.Set;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.NodeConditions;

@@ -3,6 +3,7 @@ package io.skep.cli.notify;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ final class NotifyRemoveCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ApiClient api = daemon.api();
         for (String name : names) {
-            api.delete(NotifyCommand.path(name));
+            api.download(ApiRequest.of("DELETE", NotifyCommand.path(name)));
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

@@ -3,11 +3,11 @@ package io.skep.cli.notify;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -47,7 +47,7 @@ final class NotifyTestCommand implements Callable<Integer> {
         int status = CommandLine.ExitCode.OK;
         for (String name : tested) {
             try {
-                api.post(NotifyCommand.path(name) + "/test", Map.of());
+                api.download(ApiRequest.of("POST", NotifyCommand.path(name) + "/test"));
                 terminal.out().println(name + ": sent");
             } catch (ApiStatusException e) {
                 terminal.err().println(name + ": " + e.getMessage());

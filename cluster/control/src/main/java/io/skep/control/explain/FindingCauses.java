@@ -66,7 +66,7 @@ public final class FindingCauses {
     private final Map<String, String> lostByService = new LinkedHashMap<>();
 
     /** The stacks whose failed deployment a notice has reported. */
-private final Set<String> stacksWithNotice = new LinkedHashSet<>();
+    private final Set<String> stacksWithNotice = new LinkedHashSet<>();
 
     private FindingCauses(ClusterState state, List<StatusFinding> findings, Instant now) {
         this.state = state;

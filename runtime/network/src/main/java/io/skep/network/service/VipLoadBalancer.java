@@ -1,6 +1,5 @@
 package io.skep.network.service;
 
-import java.util.stream.Collectors;
 import io.skep.common.Subnet;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkInventory;
@@ -27,6 +26,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -183,16 +183,17 @@ final class VipLoadBalancer {
             // Update containers concurrently: in each transaction, the kernel waits a few milliseconds for packets in
             // flight.
             try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-affectedBy(all).forEach((container, attached) -> each.execute(() -> {
-try {
-                        update(attached, all, false);
-                    } catch (IOException e) {
-                        LOG.warn(
-                                "load balancer: failed to update the virtual IP rules of container {}: {}",
-                                container,
-                                e.getMessage());
-                    }
-                }));
+                affectedBy(all)
+                        .forEach((container, attached) -> each.execute(() -> {
+                            try {
+                                update(attached, all, false);
+                            } catch (IOException e) {
+                                LOG.warn(
+                                        "load balancer: failed to update the virtual IP rules of container {}: {}",
+                                        container,
+                                        e.getMessage());
+                            }
+                        }));
             }
         } finally {
             kernel.unlock();
@@ -200,18 +201,18 @@ try {
     }
 
     /** Returns the containers in the services' networks, and those whose table may have to be created. */
-private Map<String, AttachedContainer> affectedBy(Set<Service> changes) {
-Set<String> networks = changes.stream().map(Service::network).collect(Collectors.toSet());
-Map<String, AttachedContainer> affected = new HashMap<>();
-containers.forEach((container, attached) -> {
-if (!attached.hasTable || !Collections.disjoint(networks, attached.attachment.networks())) {
-affected.put(container, attached);
-}
-});
-return affected;
-}
+    private Map<String, AttachedContainer> affectedBy(Set<Service> changes) {
+        Set<String> networks = changes.stream().map(Service::network).collect(Collectors.toSet());
+        Map<String, AttachedContainer> affected = new HashMap<>();
+        containers.forEach((container, attached) -> {
+            if (!attached.hasTable || !Collections.disjoint(networks, attached.attachment.networks())) {
+                affected.put(container, attached);
+            }
+        });
+        return affected;
+    }
 
-/** @param first whether there may be rules that an earlier engine left; they are replaced in the same step */
+    /** @param first whether there may be rules that an earlier engine left; they are replaced in the same step */
     private void update(AttachedContainer attached, Collection<Service> all, boolean first) throws IOException {
         List<Service> differing = (attached.hasTable ? all : services.keySet())
                 .stream()

@@ -75,7 +75,7 @@ final class VolumeCheckpointsTest {
             Volume volume = failedUpdate();
             shell(Path.of(volume.getMountpoint()), """
                     for size in 32M 2M 128K 8K 1K; do while fallocate -l $size $((++n)); do :; done; done
-                    while mkdir $((++n)); do :; done
+                    seq -f d%g 5000 | xargs mkdir || true
                     """);
             restart().checkpoints().restore(volume, "one", ".failed");
             assertThat(contents()).containsExactly("db: old", "db.failed: new");

@@ -307,6 +307,7 @@ class AccessOverTlsTest {
                     case "networks" -> "_net";
                     case "tasks", "containers", "exec" -> "_web.1";
                     case "v2" -> "/web";
+                    case "skep" -> route.matches(".* /skep/(followed-)?stacks/.*") ? "" : "_web";
                     default -> "_web";
                 };
     }

@@ -199,10 +199,10 @@ final class Daemon {
                 "backup scheduler", new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())));
         NotificationRunner notifications = register(
                 "notifications", new NotificationRunner(new NotificationSender(new HostCertificates(System.getenv()))));
-        schedule(BackupScheduler.PERIOD, () -> {
-            notifications.check(node.cluster(), () -> node.status().nodeId());
-            backups.check(ManagerBackupCluster.ifLeader(node, engine));
-        });
+        schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
+        schedule(
+                BackupScheduler.PERIOD,
+                () -> notifications.check(node.cluster(), () -> node.status().nodeId()));
         CertificateRunner proxyCertificates = register("proxy certificates", new CertificateRunner());
         ImageUpdateRunner imageUpdates = register(
                 "image updates", new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));

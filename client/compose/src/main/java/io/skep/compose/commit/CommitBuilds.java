@@ -32,6 +32,9 @@ import java.util.function.Consumer;
 final class CommitBuilds {
     private static final String LABEL = "io.skep.built-from";
 
+/** Ends the builder's error for a node that was lost during the build, which is not the commit's fault. */
+private static final String NODE_LOST = "and no other node supports this platform";
+
     /** The stack with its labels, and the images by the name of their service. */
     record Result(StackModel stack, Map<String, ServiceImage> images) {}
 
@@ -169,7 +172,8 @@ final class CommitBuilds {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 JsonView message = JsonView.read(line.getBytes(UTF_8));
                 if (message.has("error")) {
-                    throw new FailedException(failed + message.text("error"));
+                    String error = failed + message.text("error");
+throw error.endsWith(NODE_LOST) ? new ApiExchange.UnreachableException(error) : new FailedException(error);
                 }
                 if (message.has("aux")) {
                     return message.text("aux", "ID");

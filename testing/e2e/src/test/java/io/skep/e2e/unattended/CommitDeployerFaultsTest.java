@@ -96,8 +96,7 @@ final class CommitDeployerFaultsTest {
             keepsUnchangedImages();
             badCommitsChangeNothing();
             prunesServicesButNoVolume();
-            buildsWithoutTheDrainedPlatform();
-        }
+            buildsWithoutTheLostPlatform(); }
         manager.stop();
         deploy("retry");
     }
@@ -198,8 +197,11 @@ final class CommitDeployerFaultsTest {
                 .isSubsetOf(manager.docker("volume", "ls", "-q").lines());
     }
 
-    private void buildsWithoutTheDrainedPlatform() throws Exception {
-        manager.docker("node", "update", "--availability", "drain", arm.name()).expect();
+    private void buildsWithoutTheLostPlatform() throws Exception {
+write("web/Dockerfile", dockerfile + "RUN echo waiting on $BUILDPLATFORM; sleep 120\n");
+assertThat(deploy("retry")).contains("became unreachable");
+manager.docker("node", "update", "--availability", "drain", arm.name()).expect();
+write("web/Dockerfile", dockerfile);
         write("extra/note", "last");
         deploy("deployed");
         assertThat(inTask(manager, "web", "cat /app/note")).isEqualTo("last");
@@ -260,12 +262,16 @@ final class CommitDeployerFaultsTest {
                             key.fileText()))
                     + "\n");
             input.flush();
-            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            StringBuilder output = new StringBuilder();
+process.inputReader(UTF_8).lines().forEach(line -> {
+output.append(line).append('\n');
+if (line.contains("waiting on linux/arm64")) { arm.kill(); }
+});
             System.out.print(output);
             assertThat(output)
                     .contains("\"Result\":\"" + result + "\"")
                     .doesNotContain("nectar", "bmVjdGFy", "pollen", "propolis", "honey");
-            return output;
+            return output.toString();
         } finally {
             process.destroyForcibly();
         }

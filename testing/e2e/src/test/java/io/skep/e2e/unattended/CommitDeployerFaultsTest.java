@@ -96,7 +96,8 @@ final class CommitDeployerFaultsTest {
             keepsUnchangedImages();
             badCommitsChangeNothing();
             prunesServicesButNoVolume();
-            buildsWithoutTheLostPlatform(); }
+            buildsWithoutTheLostPlatform();
+        }
         manager.stop();
         deploy("retry");
     }
@@ -198,10 +199,10 @@ final class CommitDeployerFaultsTest {
     }
 
     private void buildsWithoutTheLostPlatform() throws Exception {
-write("web/Dockerfile", dockerfile + "RUN echo waiting on $BUILDPLATFORM; sleep 120\n");
-assertThat(deploy("retry")).contains("became unreachable");
-manager.docker("node", "update", "--availability", "drain", arm.name()).expect();
-write("web/Dockerfile", dockerfile);
+        write("web/Dockerfile", dockerfile + "RUN echo waiting on $BUILDPLATFORM; sleep 120\n");
+        assertThat(deploy("retry")).contains("became unreachable");
+        manager.docker("node", "update", "--availability", "drain", arm.name()).expect();
+        write("web/Dockerfile", dockerfile);
         write("extra/note", "last");
         deploy("deployed");
         assertThat(inTask(manager, "web", "cat /app/note")).isEqualTo("last");
@@ -263,10 +264,12 @@ write("web/Dockerfile", dockerfile);
                     + "\n");
             input.flush();
             StringBuilder output = new StringBuilder();
-process.inputReader(UTF_8).lines().forEach(line -> {
-output.append(line).append('\n');
-if (line.contains("waiting on linux/arm64")) { arm.kill(); }
-});
+            process.inputReader(UTF_8).lines().forEach(line -> {
+                output.append(line).append('\n');
+                if (line.contains("waiting on linux/arm64")) {
+                    arm.kill();
+                }
+            });
             System.out.print(output);
             assertThat(output)
                     .contains("\"Result\":\"" + result + "\"")

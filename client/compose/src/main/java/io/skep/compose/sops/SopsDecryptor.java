@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SopsDecryptor {
     private static final Pattern DOTENV = Pattern.compile("(?m)^sops_mac=|^[\\w.-]++=ENC\\[AES256_GCM,");
+    private static final Pattern CONVERTED_LINE_END = Pattern.compile("(?m)^sops_.*+\r");
     private static final Pattern TREE = Pattern.compile("(?m)^sops:|\"sops\"\\s*+:|: ?\"?ENC\\[AES256_GCM,data:");
     private static final Pattern INI = Pattern.compile("(?m)^\\[sops]");
     private static final Pattern NUMBER = Pattern.compile("-?[0-9]{1,400}(\\.[0-9]{1,400})?(e[+-]?[0-9]{1,3})?");
@@ -85,7 +86,9 @@ public final class SopsDecryptor {
         Map<String, String> metadata = new HashMap<>();
         List<String> ageFiles = new ArrayList<>();
         List<Map.Entry<String, String>> variables = new ArrayList<>();
-        for (String line : text.lines()
+        // sops keeps a carriage return as part of a value, and writes none on its own lines.
+        boolean converted = CONVERTED_LINE_END.matcher(text).find();
+        for (String line : Stream.of(text.split(converted ? "\r?\n" : "\n", -1))
                 .filter(each -> !each.isBlank() && !each.startsWith("#"))
                 .toList()) {
             String[] pair = line.split("=", 2);
@@ -111,7 +114,7 @@ public final class SopsDecryptor {
                 decrypted);
         StringBuilder plain = new StringBuilder();
         for (Map.Entry<String, String> variable : variables) {
-            String value = new String(cipher.next(variable.getValue(), variable.getKey() + ":"), UTF_8);
+            String value = new String(nextVariable(cipher, variable), UTF_8);
             plain.append(variable.getKey())
                     .append('=')
                     .append(value.replace("\n", "\\n"))
@@ -119,6 +122,16 @@ public final class SopsDecryptor {
         }
         cipher.verify();
         return plain.toString().getBytes(UTF_8);
+    }
+
+    private static byte[] nextVariable(SopsCipher cipher, Map.Entry<String, String> variable) throws IOException {
+        String path = variable.getKey() + ":";
+        try {
+            return cipher.next(variable.getValue(), path);
+        } catch (IOException _) {
+            // To sops, the byte order mark of the plain file is part of the first name.
+            return cipher.next(variable.getValue(), "\ufeff" + path);
+        }
     }
 
     /**

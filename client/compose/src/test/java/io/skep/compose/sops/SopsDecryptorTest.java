@@ -69,6 +69,12 @@ class SopsDecryptorTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"\ufeffA=1\nB=2\n", "\ufeffA_unencrypted=1\nB=2\n", "A=1\r\nB_unencrypted=2\r\n"})
+    void decryptsVariablesThatWereSavedOnWindowsBeforeEncryption(String plain) throws Exception {
+        assertThat(decrypt("a.env", encrypt("a.env", plain))).isEqualTo(plain.replace("\ufeff", ""));
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"{}", "{mac_only_encrypted: true}", "{encrypted_regex: '^password$'}"})
     void decryptsYaml(String rule) throws Exception {
         byte[] encrypted = sops("a.yaml", YAML.getBytes(UTF_8), rule, "--encrypt");

@@ -121,7 +121,7 @@ final class CommitCheckout {
                 "--reset",
                 "-u",
                 commit);
-        Map<String, String> urls = submodules.isEmpty() ? Map.of() : submoduleUrls(commit, target);
+        Map<String, String> urls = submodules.isEmpty() ? Map.of() : submoduleUrls(target);
         AtomicFiles.deleteTree(repository);
         for (Map.Entry<String, String> submodule : submodules.entrySet()) {
             Path directory = target.resolve(submodule.getKey());
@@ -216,14 +216,13 @@ final class CommitCheckout {
     }
 
     /** Returns the URLs in {@code .gitmodules}, by path. */
-    private Map<String, String> submoduleUrls(String commit, Path target) throws IOException, InterruptedException {
-        if (!Files.isRegularFile(target.resolve(".gitmodules"), LinkOption.NOFOLLOW_LINKS)) {
+    private Map<String, String> submoduleUrls(Path target) throws IOException, InterruptedException {
+        Path file = target.resolve(".gitmodules");
+        if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
             return Map.of();
         }
         Map<String, String> values = new HashMap<>();
-        for (String entry : git.text(
-                        repository, "config", "--no-includes", "--blob", commit + ":.gitmodules", "--list", "-z")
-                .split("\0", -1)) {
+        for (String entry : readConfig(file).split("\0", -1)) {
             String[] pair = entry.split("\n", 2);
             if (pair.length == 2) {
                 values.put(pair[0], pair[1]);
@@ -237,6 +236,18 @@ final class CommitCheckout {
             }
         });
         return urls;
+    }
+
+    /** With {@code --blob}, git would reject a byte order mark. */
+    private String readConfig(Path file) throws IOException, InterruptedException {
+        try {
+            return git.text(repository, "config", "--no-includes", "--file", file.toString(), "--list", "-z");
+        } catch (IOException e) {
+            String cause = String.valueOf(e.getMessage());
+            throw cause.contains("bad config line")
+                    ? new RejectedCommitException("git rejected the commit: " + cause.replace(files + "/", ""))
+                    : e;
+        }
     }
 
     private RejectedCommitException tooLarge() {

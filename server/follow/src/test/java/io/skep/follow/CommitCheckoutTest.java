@@ -77,6 +77,15 @@ class CommitCheckoutTest {
     }
 
     @Test
+    void readsGitmodulesAsWindowsSavesItAndRejectsAnInvalidOne() throws Exception {
+        commit("lib", "echo library >file");
+        commit("edited", "submodule lib ../lib; sed -i '1s/^/\\xef\\xbb\\xbf/; s/$/\\r/' .gitmodules");
+        assertThat(checkOut(https("edited")).resolve("lib/file")).hasContent("library");
+        commit("invalid", "submodule lib ../lib; git add .; echo '<<<<<<< HEAD' >>.gitmodules");
+        assertRejected(https("invalid"), "bad config line 4 in file .gitmodules");
+    }
+
+    @Test
     void namesTheCauseOfAFailedPoll() throws Exception {
         commit("private", "touch file");
         assertUnreachable(https("private").clearToken(), "requires a login");

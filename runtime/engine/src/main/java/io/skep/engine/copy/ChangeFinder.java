@@ -2,6 +2,7 @@ package io.skep.engine.copy;
 
 import com.google.protobuf.ByteString;
 import io.skep.engine.copy.TreeStamps.Stamp;
+import io.skep.linux.FileStatus;
 import io.skep.linux.LinuxException;
 import io.skep.linux.OpenDirectory;
 import io.skep.linux.StatusProbe;
@@ -157,9 +158,20 @@ final class ChangeFinder {
         private void check(Stamp stamp, StatusProbe probe) {
             if (!isUnchanged(stamp, probe)) {
                 markPath(changed);
-                linkChanged |= stamp.linked();
+                linkChanged = linkChanged || stamp.linked() || mayBeLinkedNow(stamp);
             } else if (stamp.linked()) {
                 markPath(links);
+            }
+        }
+
+        /** A name that the file got during the previous pass was copied as another file, and looks unchanged. */
+        private boolean mayBeLinkedNow(Stamp stamp) {
+            try {
+                FileStatus status = stamp.depth() == 0 ? null : open(stamp.depth() - 1).find(TreePaths.decode(stamp.name()));
+                return status != null && !status.isDirectory() && status.links() > 1;
+            } catch (LinuxException e) {
+                // Its directory may have been renamed.
+                return true;
             }
         }
 

@@ -3,6 +3,7 @@ package io.skep.engine.copy;
 import static io.skep.engine.copy.TestTrees.LISTING;
 import static io.skep.engine.copy.TestTrees.shell;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -64,6 +65,21 @@ final class TreeMirrorTest {
             mirror.pass(false, _ -> {});
             page.fill((byte) 2);
             pass(mirror, true);
+        }
+    }
+
+    @Test
+    void keepsAHardLinkThatWasMadeDuringAPass() throws Exception {
+        try (var _ = TestTrees.mount("ext4", directory);
+                TreeMirror mirror = mirror()) {
+            shell(source(), "mkdir downloads library; echo data > downloads/film");
+            mirror.pass(false, done -> {
+                if (done.files() == 1) {
+                    assertThatCode(() -> shell(source(), "ln downloads/film library/film")).doesNotThrowAnyException();
+                }
+            });
+            mirror.pass(true, _ -> {});
+            assertThat(shell(directory, "stat -c %h target/data/library/film").strip()).isEqualTo("2");
         }
     }
 

@@ -21,7 +21,6 @@ final class CheckpointRestorer implements VolumeWorker {
     private final VolumeOperation operation;
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
-    private boolean missing;
 
     CheckpointRestorer(VolumeOperation operation, Supplier<Volumes> volumes, Supplier<VolumeUsers> users) {
         this.operation = operation;
@@ -46,7 +45,6 @@ final class CheckpointRestorer implements VolumeWorker {
         VolumeCheckpoints checkpoints = volumes.get().checkpoints();
         Volume volume = volumes.get().find(name);
         if (volume == null || !checkpoints.exists(volume, id)) {
-            missing = true;
             throw new IOException("the copy of volume " + name
                     + " from before the update is missing; restore a backup with \"skep volume restore " + name + "\"");
         }
@@ -56,10 +54,5 @@ final class CheckpointRestorer implements VolumeWorker {
                     "container " + VolumeUsers.name(running.getFirst()) + " uses volume " + name + "; stop it");
         }
         return volume;
-    }
-
-    @Override
-    public boolean isRetryable(Exception failure) {
-        return !missing;
     }
 }

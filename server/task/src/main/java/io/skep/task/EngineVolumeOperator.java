@@ -173,7 +173,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.FAILED)
                     .setError(expected ? String.valueOf(e.getMessage()) : "internal error: " + e)
-                    .setRetryable(worker.isRetryable(e))
+                    .setRetryable(e instanceof RelayConnection.LostException)
                     .build();
         }
     }

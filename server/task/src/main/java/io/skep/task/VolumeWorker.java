@@ -12,11 +12,6 @@ interface VolumeWorker extends AutoCloseable {
     /** Receives a new version of the operation, on another thread. Must not block. */
     default void update(VolumeOperation operation) {}
 
-    /** Returns whether another attempt may succeed. */
-    default boolean isRetryable(Exception failure) {
-        return failure instanceof RelayConnection.LostException;
-    }
-
     /** Returns the backup snapshot of an operation that has succeeded, if it has one. */
     default String snapshot() {
         return "";

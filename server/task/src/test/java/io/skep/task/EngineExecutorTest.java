@@ -227,7 +227,7 @@ final class EngineExecutorTest {
 
         String next() throws InterruptedException {
             VolumeReport report = reports.take();
-            return (report.getState() + (report.getRetryable() ? " retryable " : " ") + report.getError()).strip();
+            return (report.getState() + " " + report.getError()).strip();
         }
     }
 
@@ -271,7 +271,7 @@ final class EngineExecutorTest {
         until(TaskState.RUNNING);
         Files.writeString(file, "migrated");
         assertThat(new Operation(copy).next()).isEqualTo("SUCCEEDED");
-        assertThat(new Operation(restore).next()).startsWith("FAILED retryable container web.3.new uses volume db");
+        assertThat(new Operation(restore).next()).startsWith("FAILED container web.3.new uses volume db");
         worker.assign(task("new", spec.clone(), "sleep", "100000"), TaskState.SHUTDOWN);
         until(TaskState.SHUTDOWN);
         assertThat(new Operation(restore).next()).isEqualTo("SUCCEEDED");

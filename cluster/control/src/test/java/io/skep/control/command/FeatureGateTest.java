@@ -11,6 +11,7 @@ import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
+import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.GlobalJob;
@@ -22,7 +23,10 @@ import io.skep.wire.RunJob;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.SetFloatingAddress;
 import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateFollowedStacks;
+import io.skep.wire.UpdateImageWatches;
 import io.skep.wire.UpdateNodeRequest;
+import io.skep.wire.UpdateNotifications;
 import io.skep.wire.UpdateRegistry;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +144,24 @@ class FeatureGateTest {
         setFloatingAddress("192.0.2.9");
         assertThat(Lookups.requireCluster(leader.state()).getFloatingAddress()).isEqualTo("192.0.2.9");
         assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(5);
+    }
+
+    @Test
+    void notificationsUpdatesAndGitDeploymentNeedLevelFive() {
+        upgrade("elm", 4);
+        upgrade("ash", 5);
+        Map<String, Command.Builder> commands = Map.of(
+                "a notification channel", Command.newBuilder().setUpdateNotifications(UpdateNotifications.getDefaultInstance()),
+                "a safe update", Command.newBuilder().setChangeStackUpdate(ChangeStackUpdate.getDefaultInstance()),
+                "an automatic image update", Command.newBuilder().setUpdateImageWatches(UpdateImageWatches.getDefaultInstance()),
+                "deployment from git", Command.newBuilder().setUpdateFollowedStacks(UpdateFollowedStacks.getDefaultInstance()));
+        commands.forEach((feature, command) -> assertThatThrownBy(() -> leader.run(command))
+                .hasMessageStartingWith(feature + " needs feature level 5 on all managers; upgrade Skep on elm"));
+
+        upgrade("elm", 5);
+        assertThat(commands.values())
+                .extracting(command -> FeatureGate.admit(leader.state(), () -> leader.members, command.build()))
+                .containsOnly(5);
     }
 
     @Test

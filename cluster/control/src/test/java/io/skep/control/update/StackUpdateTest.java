@@ -2,6 +2,7 @@ package io.skep.control.update;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
@@ -22,9 +23,13 @@ import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
+import io.skep.wire.BackupRepository;
+import io.skep.wire.BackupSettings;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
+import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.FileTarget;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
@@ -33,12 +38,15 @@ import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.ReplicatedJob;
 import io.skep.wire.ReplicatedService;
 import io.skep.wire.ReportSessions;
+import io.skep.wire.RotateData;
+import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
@@ -212,6 +220,85 @@ final class StackUpdateTest {
     }
 
     @Test
+    void onlyAbandoningEndsARestoreAndItKeepsTheCopy() {
+        fails = VolumeOperation::hasRestoreCheckpoint;
+        run(start(db("app:2")));
+        reach(Phase.STARTING);
+        run(cancel(false));
+        reach(Phase.RESTORING);
+        run(cancel(false));
+        pass(5);
+        assertThat(running()).isEmpty();
+
+        run(cancel(true));
+        performed.clear();
+        pass(10);
+        assertThat(update().getPhase()).isEqualTo(Phase.ABANDONED);
+        assertThat(running()).containsExactly("shop_db app:2", "shop_web app:1", "shop_web app:1");
+        assertThat(performed).isEmpty();
+        assertThat(cluster.rejection(cancel(true))).contains("no safe update in progress");
+
+        fails = _ -> false;
+        run(rollBack());
+        reach(Phase.SUCCEEDED);
+        assertThat(running()).contains("shop_db app:1");
+    }
+
+    @Test
+    void itWaitsForABackup() {
+        run(Command.newBuilder().setUpdateBackups(UpdateBackups.newBuilder().setSettings(BackupSettings.newBuilder()
+ .setPassword("administrator").setRepository(BackupRepository.newBuilder().setPassword("nodes")).setDowntimeLimitSeconds(600))));
+        run(Command.newBuilder().setUpdateBackups(UpdateBackups.newBuilder().setBackUpVolume("shop_data")));
+        run(start(db("app:2")));
+        cluster.advance(Duration.ofSeconds(2));
+        assertThat(UpdateText.status(update())).isEqualTo("waiting for a backup, restore or move of volume shop_data");
+
+        reach(Phase.SUCCEEDED);
+    }
+
+    @Test
+    void itWaitsForARotationAndARestoreKeepsTheNewSecret() {
+        run(Command.newBuilder().setCreateSecret(CreateSecretRequest.newBuilder()
+                .setSpec(SecretSpec.newBuilder().setAnnotations(ControlFixtures.name("key")).setData(ByteString.copyFromUtf8("one")))));
+        String first = secretId();
+        ServiceSpec.Builder web = web("app:1");
+        web.getTaskBuilder().getContainerBuilder().addSecretsBuilder().setSecretId(first).setSecretName("key")
+                .setFile(FileTarget.newBuilder().setName("key").setUid("0").setGid("0"));
+        run(start(web));
+        reach(Phase.SUCCEEDED);
+
+        run(Command.newBuilder().setRotateData(RotateData.newBuilder().setSecretId(first).setData(ByteString.copyFromUtf8("two")).setUpdateServices(true)));
+        run(start(db(BROKEN)));
+        pass(1);
+        assertThat(UpdateText.status(update())).isEqualTo("waiting for the rotation of a secret or config of service shop_web");
+
+        pass(30);
+        reach(Phase.ROLLED_BACK);
+        assertThat(service("web").getSpec().getTask().getContainer().getSecrets(0).getSecretId())
+                .isEqualTo(secretId())
+                .isNotEqualTo(first);
+    }
+
+    @Test
+    void aVolumeOnAnOlderNodeIsRefused() {
+        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.VOLUMES));
+        assertThat(cluster.rejection(start(web("app:2"))))
+                .contains("volume shop_data is on node host-a, which runs Docker Engine or an older Skep");
+    }
+
+    @Test
+    void anAnonymousVolumeIsRefusedUnlessItIsDisposable() {
+        Task.Builder task = cluster.running(service("web").getId()).getFirst().toBuilder();
+        task.getStatusBuilder().getContainerBuilder().addAnonymousVolumesBuilder().setTarget("/cache").setName("0a1b");
+        cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
+        assertThat(cluster.rejection(start(db("app:2"))))
+                .contains("/cache of service shop_web cannot be copied: it is an anonymous volume");
+
+        run(start(db("app:2"), labelled(web("app:1"), BackupLabels.DISPOSABLE, "/cache")));
+        reach(Phase.SUCCEEDED);
+    }
+
+    @Test
     void otherChangesAreRejectedAndADrainWaits() {
         run(start(db("app:2")));
         assertThat(cluster.rejection(start(db("app:3")))).contains("is in progress");
@@ -280,6 +367,10 @@ final class StackUpdateTest {
         assertThat(performed.getLast().getDiscardCheckpoint()).isEqualTo(update().getId());
     }
 
+    private String secretId() {
+        return Objects.requireNonNull(cluster.state().secrets().byName("key")).getId();
+    }
+
     private void grant(String stack) {
         cluster.change(transaction -> transaction.put(
                 Kind.CLUSTER,
@@ -326,7 +417,7 @@ final class StackUpdateTest {
                 performed.add(operation);
                 VolumeReport.Builder report = VolumeReport.newBuilder()
                         .setNodeId(node)
-                        .setStack(operation.getStack())
+                        .setStack(operation.getStack()).setVolume(operation.hasJob() ? operation.getVolumes(0).getName() : "")
                         .setOperationId(operation.getId())
                         .setState(
                                 operation.hasCheckpoint()
@@ -367,6 +458,12 @@ final class StackUpdateTest {
         Command.Builder command = Command.newBuilder();
         List.of(specs)
                 .forEach(command.getChangeStackUpdateBuilder().setStack("shop").getStartBuilder()::addServices);
+        return command;
+    }
+
+    private static Command.Builder cancel(boolean abandon) {
+        Command.Builder command = Command.newBuilder();
+        command.getChangeStackUpdateBuilder().setStack("shop").getCancelBuilder().setForce(abandon);
         return command;
     }
 

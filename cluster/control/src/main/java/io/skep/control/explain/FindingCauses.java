@@ -23,6 +23,7 @@ import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Notification;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateStatus;
@@ -217,9 +218,10 @@ public final class FindingCauses {
                 };
     }
 
+    /** An update may wait and prepare for hours, during which it explains no failure. */
     private boolean isInSafeUpdate(Service service) {
-        return StackUpdates.isActive(
-                state, StackUpdates.stackOf(service.getSpec().getAnnotations()));
+        StackUpdate update = StackUpdates.active(state, service);
+        return update != null && update.getPhaseValue() > StackUpdate.Phase.PREPARING_VALUE;
     }
 
     private Handling handling(StatusFinding finding) {

@@ -1,5 +1,6 @@
 package io.skep.control.notification;
 
+import io.skep.control.model.StackUpdates;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ChannelSettings;
@@ -18,15 +19,14 @@ public final class NotificationOutbox {
      * Queues a notice about a stack for all channels. Call it in the transaction that records the event, so that it is
      * queued exactly once.
      *
-     * @param stack empty if the message names its subject itself
-     * @param fix one line of advice, then one command per line
+     * @param fix one line of advice, then one command per line; empty if nothing has failed
      */
     public static void post(
             Transaction transaction, Instant now, String stack, String message, List<String> details, String fix) {
-        String headline = stack.isEmpty() ? message : "stack " + stack + ": " + message;
+        String headline = StackUpdates.title(stack) + ": " + message;
         Notification notice = NotificationText.message(
                 Notification.Event.NOTICE,
-                Notification.Severity.WARNING,
+                fix.isEmpty() ? Notification.Severity.INFO : Notification.Severity.WARNING,
                 headline,
                 NotificationText.describe(headline, details, List.of(fix)),
                 now);

@@ -151,10 +151,13 @@ class FeatureGateTest {
         upgrade("elm", 4);
         upgrade("ash", 5);
         Map<String, Command.Builder> commands = Map.of(
-                "a notification channel", Command.newBuilder().setUpdateNotifications(UpdateNotifications.getDefaultInstance()),
+                "a notification channel",
+                        Command.newBuilder().setUpdateNotifications(UpdateNotifications.getDefaultInstance()),
                 "a safe update", Command.newBuilder().setChangeStackUpdate(ChangeStackUpdate.getDefaultInstance()),
-                "an automatic image update", Command.newBuilder().setUpdateImageWatches(UpdateImageWatches.getDefaultInstance()),
-                "deployment from git", Command.newBuilder().setUpdateFollowedStacks(UpdateFollowedStacks.getDefaultInstance()));
+                "an automatic image update",
+                        Command.newBuilder().setUpdateImageWatches(UpdateImageWatches.getDefaultInstance()),
+                "deployment from git",
+                        Command.newBuilder().setUpdateFollowedStacks(UpdateFollowedStacks.getDefaultInstance()));
         commands.forEach((feature, command) -> assertThatThrownBy(() -> leader.run(command))
                 .hasMessageStartingWith(feature + " needs feature level 5 on all managers; upgrade Skep on elm"));
 

@@ -6,12 +6,14 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.NotificationCommands;
+import io.skep.control.dependency.Dependency;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.notification.ObservedProblem;
+import io.skep.control.notification.ObservedProblem.Handling;
 import io.skep.control.notification.ProblemTracker;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -21,6 +23,7 @@ import io.skep.store.Transaction;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
+import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec;
@@ -30,11 +33,14 @@ import io.skep.wire.NotificationChannel;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.UpdateNotifications;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -57,10 +63,18 @@ class NotificationScenarioTest {
         return node.build();
     }
 
-    private void create(String name, String host) {
+    private static Service.Builder service(String name, String host) {
         Service.Builder service = ControlFixtures.service(name, 1);
         service.getSpecBuilder().getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==" + host);
         service.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, name);
+        return service;
+    }
+
+    private void create(String name, String host) {
+        create(service(name, host));
+    }
+
+    private void create(Service.Builder service) {
         cluster.create(service);
         cluster.advance(Duration.ofSeconds(1));
     }
@@ -143,17 +157,81 @@ class NotificationScenarioTest {
     }
 
     @Test
-    void stackInASafeUpdateIsSilent() {
+    void stackInASafeUpdateIsSilentOnceTheUpdateAffectsIt() {
         create("shop", "nowhere");
         create("other", "nowhere");
-        Transaction transaction = new Transaction(cluster.state(), now);
-        transaction.put(
+        Function<StackUpdate.Phase, List<Handling>> during = phase -> handlingAfter(transaction -> transaction.put(
                 Kind.STACK_UPDATE,
-                StackUpdate.newBuilder().setId("update").setStack("shop").build());
+                StackUpdate.newBuilder()
+                        .setId("update")
+                        .setStack("shop")
+                        .setPhase(phase)
+                        .build()));
+        assertThat(during.apply(StackUpdate.Phase.WAITING)).containsExactly(Handling.NORMAL, Handling.NORMAL);
+        assertThat(during.apply(StackUpdate.Phase.PREPARING)).containsExactly(Handling.NORMAL, Handling.NORMAL);
+        assertThat(during.apply(StackUpdate.Phase.STOPPING)).containsExactly(Handling.NORMAL, Handling.MUTED);
+    }
+
+    @Test
+    void serviceIsSilentWhileItsVolumeMoves() {
+        Service.Builder db = service("db", "nowhere");
+        db.getSpecBuilder()
+                .getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource("data")
+                .setTarget("/data");
+        create(db);
+        create("other", "nowhere");
+        Function<VolumeMove.Phase, List<Handling>> during = phase -> handlingAfter(transaction -> transaction.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder()
+                        .setName("data")
+                        .setNodeId("elm")
+                        .setMove(VolumeMove.newBuilder().setPhase(phase))
+                        .build()));
+        assertThat(during.apply(VolumeMove.Phase.FINAL_COPY)).containsExactly(Handling.MUTED, Handling.NORMAL);
+        assertThat(during.apply(VolumeMove.Phase.COMPLETED)).containsExactly(Handling.NORMAL, Handling.NORMAL);
+    }
+
+    /** Returns the handling of each problem after a change that no control loop has acted on. */
+    private List<Handling> handlingAfter(Consumer<Transaction> change) {
+        Transaction transaction = new Transaction(cluster.state(), now);
+        change.accept(transaction);
         ClusterState state = transaction.commit();
-        assertThat(FindingCauses.problems(state, new ClusterStatus(state, state, MEMBERS, now).findings(), now))
-                .extracting(ObservedProblem::handling)
-                .containsExactly(ObservedProblem.Handling.NORMAL, ObservedProblem.Handling.MUTED);
+        return FindingCauses.problems(state, new ClusterStatus(state, state, MEMBERS, now).findings(), now).stream()
+                .map(ObservedProblem::handling)
+                .toList();
+    }
+
+    @Test
+    void failedDependencyIsOneMessage() {
+        create("db", "nowhere");
+        createDependent("api", "db");
+        createDependent("web", "api");
+        assertThat(after(3600)).containsExactly("service db: 0/1 tasks running");
+        assertThat(messages.getFirst().getBody()).contains("affects api, web");
+    }
+
+    private void createDependent(String name, String dependency) {
+        Service.Builder service = service(name, "elm").setOrdered(true);
+        service.getSpecBuilder().getAnnotationsBuilder().putLabels(Dependency.LABEL, dependency);
+        create(service);
+    }
+
+    @Test
+    void noticeNamesAServiceWithoutAStackAndWarnsOnlyOfAFailure() {
+        cluster.change(transaction -> {
+            transaction.put(
+                    Kind.NOTIFICATION_CHANNEL,
+                    channel.toBuilder().setId("phone").build());
+            NotificationOutbox.post(transaction, now, "service:web", "succeeded", List.of(), "");
+            NotificationOutbox.post(transaction, now, "shop", "failed", List.of(), "retry");
+        });
+        assertThat(NotificationCommands.require(cluster.state(), "phone").getOutboxList())
+                .extracting(notice -> notice.getSeverity() + " " + notice.getTitle())
+                .containsExactly("INFO service web: succeeded", "WARNING stack shop: failed");
     }
 
     @Test

@@ -246,8 +246,12 @@ final class StackUpdateTest {
 
     @Test
     void itWaitsForABackup() {
-        run(Command.newBuilder().setUpdateBackups(UpdateBackups.newBuilder().setSettings(BackupSettings.newBuilder()
- .setPassword("administrator").setRepository(BackupRepository.newBuilder().setPassword("nodes")).setDowntimeLimitSeconds(600))));
+        run(Command.newBuilder()
+                .setUpdateBackups(UpdateBackups.newBuilder()
+                        .setSettings(BackupSettings.newBuilder()
+                                .setPassword("administrator")
+                                .setRepository(BackupRepository.newBuilder().setPassword("nodes"))
+                                .setDowntimeLimitSeconds(600))));
         run(Command.newBuilder().setUpdateBackups(UpdateBackups.newBuilder().setBackUpVolume("shop_data")));
         run(start(db("app:2")));
         cluster.advance(Duration.ofSeconds(2));
@@ -258,23 +262,40 @@ final class StackUpdateTest {
 
     @Test
     void itWaitsForARotationAndARestoreKeepsTheNewSecret() {
-        run(Command.newBuilder().setCreateSecret(CreateSecretRequest.newBuilder()
-                .setSpec(SecretSpec.newBuilder().setAnnotations(ControlFixtures.name("key")).setData(ByteString.copyFromUtf8("one")))));
+        run(Command.newBuilder()
+                .setCreateSecret(CreateSecretRequest.newBuilder()
+                        .setSpec(SecretSpec.newBuilder()
+                                .setAnnotations(ControlFixtures.name("key"))
+                                .setData(ByteString.copyFromUtf8("one")))));
         String first = secretId();
         ServiceSpec.Builder web = web("app:1");
-        web.getTaskBuilder().getContainerBuilder().addSecretsBuilder().setSecretId(first).setSecretName("key")
+        web.getTaskBuilder()
+                .getContainerBuilder()
+                .addSecretsBuilder()
+                .setSecretId(first)
+                .setSecretName("key")
                 .setFile(FileTarget.newBuilder().setName("key").setUid("0").setGid("0"));
         run(start(web));
         reach(Phase.SUCCEEDED);
 
-        run(Command.newBuilder().setRotateData(RotateData.newBuilder().setSecretId(first).setData(ByteString.copyFromUtf8("two")).setUpdateServices(true)));
+        run(Command.newBuilder()
+                .setRotateData(RotateData.newBuilder()
+                        .setSecretId(first)
+                        .setData(ByteString.copyFromUtf8("two"))
+                        .setUpdateServices(true)));
         run(start(db(BROKEN)));
         pass(1);
-        assertThat(UpdateText.status(update())).isEqualTo("waiting for the rotation of a secret or config of service shop_web");
+        assertThat(UpdateText.status(update()))
+                .isEqualTo("waiting for the rotation of a secret or config of service shop_web");
 
         pass(30);
         reach(Phase.ROLLED_BACK);
-        assertThat(service("web").getSpec().getTask().getContainer().getSecrets(0).getSecretId())
+        assertThat(service("web")
+                        .getSpec()
+                        .getTask()
+                        .getContainer()
+                        .getSecrets(0)
+                        .getSecretId())
                 .isEqualTo(secretId())
                 .isNotEqualTo(first);
     }
@@ -289,7 +310,11 @@ final class StackUpdateTest {
     @Test
     void anAnonymousVolumeIsRefusedUnlessItIsDisposable() {
         Task.Builder task = cluster.running(service("web").getId()).getFirst().toBuilder();
-        task.getStatusBuilder().getContainerBuilder().addAnonymousVolumesBuilder().setTarget("/cache").setName("0a1b");
+        task.getStatusBuilder()
+                .getContainerBuilder()
+                .addAnonymousVolumesBuilder()
+                .setTarget("/cache")
+                .setName("0a1b");
         cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
         assertThat(cluster.rejection(start(db("app:2"))))
                 .contains("/cache of service shop_web cannot be copied: it is an anonymous volume");
@@ -417,7 +442,8 @@ final class StackUpdateTest {
                 performed.add(operation);
                 VolumeReport.Builder report = VolumeReport.newBuilder()
                         .setNodeId(node)
-                        .setStack(operation.getStack()).setVolume(operation.hasJob() ? operation.getVolumes(0).getName() : "")
+                        .setStack(operation.getStack())
+                        .setVolume(operation.hasJob() ? operation.getVolumes(0).getName() : "")
                         .setOperationId(operation.getId())
                         .setState(
                                 operation.hasCheckpoint()
@@ -463,7 +489,10 @@ final class StackUpdateTest {
 
     private static Command.Builder cancel(boolean abandon) {
         Command.Builder command = Command.newBuilder();
-        command.getChangeStackUpdateBuilder().setStack("shop").getCancelBuilder().setForce(abandon);
+        command.getChangeStackUpdateBuilder()
+                .setStack("shop")
+                .getCancelBuilder()
+                .setForce(abandon);
         return command;
     }
 

@@ -167,7 +167,8 @@ final class ChangeFinder {
         /** A name that the file got during the previous pass was copied as another file, and looks unchanged. */
         private boolean mayBeLinkedNow(Stamp stamp) {
             try {
-                FileStatus status = stamp.depth() == 0 ? null : open(stamp.depth() - 1).find(TreePaths.decode(stamp.name()));
+                FileStatus status =
+                        stamp.depth() == 0 ? null : open(stamp.depth() - 1).find(TreePaths.decode(stamp.name()));
                 return status != null && !status.isDirectory() && status.links() > 1;
             } catch (LinuxException e) {
                 // Its directory may have been renamed.

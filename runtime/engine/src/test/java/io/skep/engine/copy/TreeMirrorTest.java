@@ -75,11 +75,13 @@ final class TreeMirrorTest {
             shell(source(), "mkdir downloads library; echo data > downloads/film");
             mirror.pass(false, done -> {
                 if (done.files() == 1) {
-                    assertThatCode(() -> shell(source(), "ln downloads/film library/film")).doesNotThrowAnyException();
+                    assertThatCode(() -> shell(source(), "ln downloads/film library/film"))
+                            .doesNotThrowAnyException();
                 }
             });
             mirror.pass(true, _ -> {});
-            assertThat(shell(directory, "stat -c %h target/data/library/film").strip()).isEqualTo("2");
+            assertThat(shell(directory, "stat -c %h target/data/library/film").strip())
+                    .isEqualTo("2");
         }
     }
 

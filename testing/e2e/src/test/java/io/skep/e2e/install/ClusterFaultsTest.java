@@ -332,7 +332,6 @@ final class ClusterFaultsTest {
         }
     }
 
-    /** The hosts share this machine's CPUs, so a sleep simulates the installation time of a slow host. */
     @Test
     void plansTenHostsWithoutChanges() throws IOException {
         try (DebianLab lab = new DebianLab("clp")) {
@@ -353,6 +352,7 @@ final class ClusterFaultsTest {
         }
     }
 
+    /** The hosts share this machine's CPUs, so a sleep simulates the installation time of a slow host. */
     @Test
     void measuresThreeAndTenHosts() throws IOException {
         for (int count : List.of(3, 10)) {

@@ -319,6 +319,7 @@ public final class AgentCore {
             return description.toBuilder()
                     .clearConditions()
                     .clearRoutes()
+                    .clearHostAddresses()
                     .clearRecoveringTasks()
                     .clearUnconfirmedTasks()
                     .clearDevices()

@@ -50,6 +50,7 @@ class AgentCoreTest {
     private final ScriptedManager manager = new ScriptedManager(time);
     private final List<String> told = new ArrayList<>();
     private final ScriptedTasks tasks = new ScriptedTasks();
+    private List<String> hostAddresses = List.of();
     private String hostname = "board";
     private @Nullable Peer preferred;
     private List<Peer> heardOf = List.of();
@@ -259,6 +260,23 @@ class AgentCoreTest {
         assertThat(told).as("a wished end is no failure").doesNotContain("disconnected OK");
     }
 
+    /** A node's first build creates the default bridge, and a new session would end that build. */
+    @Test
+    void reportsANewHostAddressWithinItsSession() {
+        agent.start();
+        time.settle();
+        accept("s1");
+        hostAddresses = List.of("172.17.0.1");
+        agent.refreshDescription();
+        time.settle();
+        assertThat(manager.all("Session")).hasSize(1);
+        assertThat(manager.last("UpdateDescription")
+                        .request(SessionRequest.class)
+                        .getDescription()
+                        .getHostAddressesList())
+                .isEqualTo(hostAddresses);
+    }
+
     @Test
     void resendsADescriptionThatALateRegistrationOverwrote() {
         agent.start();
@@ -397,7 +415,10 @@ class AgentCoreTest {
                         return heardOf;
                     }
                 },
-                () -> NodeDescription.newBuilder().setHostname(hostname).build(),
+                () -> NodeDescription.newBuilder()
+                        .setHostname(hostname)
+                        .addAllHostAddresses(hostAddresses)
+                        .build(),
                 tasks,
                 new RecordingListener(),
                 new AgentEnvironment(life, time.ticker(), random, manager));

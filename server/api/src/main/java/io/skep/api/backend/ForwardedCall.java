@@ -58,7 +58,12 @@ public final class ForwardedCall {
         return forward(request.path(), request.input(), call, node, name);
     }
 
-    /** Forwards a request from within an endpoint, which has no {@link Router.MatchedRequest}. */
+    /**
+     * Forwards a request from within an endpoint, which has no {@link Router.MatchedRequest}.
+     *
+     * @param input the mode of the other node's route. A streamed one may respond early, and a write then blocks until
+     *     that response is read.
+     */
     public static Reply forward(
             String path, Router.InputMode input, Call call, NodeCallStream<NodeRequest, NodeAnswer> node, String name)
             throws InterruptedException {

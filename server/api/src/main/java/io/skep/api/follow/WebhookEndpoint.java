@@ -91,7 +91,7 @@ public final class WebhookEndpoint {
                 InputStream.nullInputStream());
         return ForwardedCall.forward(
                 PATH,
-                Router.InputMode.WHOLE,
+                Router.InputMode.STREAMED,
                 withoutBody,
                 new NodeCallStream<>(managers.call(head)),
                 "serving the webhook");

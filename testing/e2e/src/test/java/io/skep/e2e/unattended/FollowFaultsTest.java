@@ -84,6 +84,11 @@ class FollowFaultsTest {
         String applied = push("two", "");
         String webhook = SHOP + stack(manager).text("WebhookPath");
         cluster.awaitResponse(worker.address(), webhook + "x", "no stack has this webhook token", "-d{}");
+        // Now and then, the manager responds before the worker has ended its request.
+        for (int request = 0; request < 200; request++) {
+            assertThat(cluster.curl(worker.address(), webhook + "x", "-d{}").expect())
+                    .contains("no stack has this webhook token");
+        }
         Files.write(served.resolve("payload"), new byte[1 << 20]);
         assertThat(cluster.curl(
                                 worker.address(),

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Restores checkpoints after crashes and on a full disk. Each use of {@link #restart} reads the disk anew. */
+/** Restores checkpoints after crashes and on a full disk. Each use of {@link #restart} reads the disk again. */
 @Tag("privileged")
 @Timeout(300)
 final class VolumeCheckpointsTest {

@@ -13,7 +13,7 @@ import java.util.Map;
 
 /**
  * The training run for the client's AOT cache. It runs the most frequent commands against a {@link TrainingServer}, so
- * it needs neither a daemon nor root. Every start loads all classes in the cache, so rare commands are left out.
+ * it needs neither a daemon nor root. Every start loads all classes in the cache, so rare commands do not run.
  */
 final class ClientTraining {
     private static final String COMPOSE_FILE = """
@@ -32,6 +32,7 @@ final class ClientTraining {
     /** Runs the training. The argument is an empty working directory. */
     public static void main(String[] arguments)
             throws IOException, CredentialException, GeneralSecurityException, InterruptedException {
+        ClientStartup.configure("status");
         Path directory = Path.of(arguments[0]);
         Path certificates = directory.resolve("certs");
         Map<String, String> plain = Map.of("DOCKER_CONFIG", directory.toString());
@@ -51,8 +52,8 @@ final class ClientTraining {
             run(plain, "--host", local.host(), "stack", "ls");
             run(plain, "stack", "config", "-c", compose.toString(), "shop");
         }
-        // The entry point and the exit load classes too.
-        Main.main(new String[] {"status", "--help"});
+        // The help loads the classes of all subcommands. The entry point and the exit load classes too.
+        Main.main(new String[] {"--help"});
     }
 
     private static void run(Map<String, String> environment, String... arguments) throws IOException {

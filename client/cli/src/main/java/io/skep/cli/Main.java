@@ -27,7 +27,6 @@ import io.skep.cli.status.TopCommand;
 import io.skep.cli.status.WhyCommand;
 import io.skep.cli.update.ImageUpdateCommand;
 import io.skep.cli.volume.VolumeCommand;
-import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -60,15 +59,13 @@ public final class Main implements Runnable {
     }
 
     public static void main(String[] arguments) throws InterruptedException {
-        // picocli's searches for these classes take time, and no option needs them.
-        System.setProperty("picocli.disable.closures", "true");
-        System.setProperty("picocli.converters.excludes", "java.sql.*");
-        Thread preload = Thread.ofPlatform().name("preload").start(ApiExchange::preload);
+        ClientStartup.configure(GlobalOptions.subcommand(arguments));
+        Thread preload = ClientStartup.preload();
         CommandContext terminal = CommandContext.system();
         CommandLine command = commandLine(terminal, arguments);
         // Two threads that initialize Netty's classes in different orders could deadlock.
         preload.join();
-        System.exit(execute(command, terminal, arguments));
+        ClientStartup.exit(execute(command, terminal, arguments));
     }
 
     public static int run(CommandContext terminal, String... arguments) {

@@ -6,6 +6,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.stream.Collectors;
 
 /**
@@ -23,7 +25,16 @@ final class NativeAead {
     private static final int GET_TAG = 0x10;
     private static final int SET_TAG = 0x11;
 
-    private final Map<Integer, MemorySegment> ciphersByKeyBytes;
+    private static final int SPARE_CONTEXTS_MAX = 4;
+
+    /**
+     * The cipher for one key size.
+     *
+     * @param spareContexts already bound to the cipher; binding one takes as long as encrypting a TLS record
+     */
+    private record Variant(MemorySegment function, Queue<Long> spareContexts) {}
+
+    private final Map<Integer, Variant> variantsByKeyBytes;
     private final MemorySegment newContext;
     private final MemorySegment freeContext;
     private final MemorySegment control;
@@ -32,8 +43,11 @@ final class NativeAead {
     private final MemorySegment finish;
 
     private NativeAead(SymbolLookup library, Map<Integer, String> namesByKeyBytes) {
-        ciphersByKeyBytes = namesByKeyBytes.entrySet().stream()
-                .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, name -> library.findOrThrow(name.getValue())));
+        variantsByKeyBytes = namesByKeyBytes.entrySet().stream()
+                .collect(Collectors.toUnmodifiableMap(
+                        Map.Entry::getKey,
+                        name -> new Variant(
+                                library.findOrThrow(name.getValue()), new ArrayBlockingQueue<>(SPARE_CONTEXTS_MAX))));
         newContext = library.findOrThrow("EVP_CIPHER_CTX_new");
         freeContext = library.findOrThrow("EVP_CIPHER_CTX_free");
         control = library.findOrThrow("EVP_CIPHER_CTX_ctrl");
@@ -44,7 +58,7 @@ final class NativeAead {
 
     /** Writes the ciphertext and then the tag. */
     void encrypt(byte[] key, byte[] nonce, byte[] associated, MemorySegment plain, MemorySegment out) {
-        try (CipherContext context = new CipherContext()) {
+        try (CipherContext context = new CipherContext(key.length)) {
             context.start(true, key, nonce, associated);
             context.transform(plain, out);
             require(context.finish());
@@ -60,7 +74,7 @@ final class NativeAead {
      * @return whether it is authentic; if not, the output is zeros
      */
     boolean decrypt(byte[] key, byte[] nonce, byte[] associated, MemorySegment sealed, MemorySegment out) {
-        try (CipherContext context = new CipherContext()) {
+        try (CipherContext context = new CipherContext(key.length)) {
             long length = sealed.byteSize() - TAG_BYTES;
             context.start(false, key, nonce, associated);
             MemorySegment tag = context.call.allocate(TAG_BYTES).copyFrom(sealed.asSlice(length));
@@ -82,19 +96,33 @@ final class NativeAead {
 
     /** The state of one message. */
     private final class CipherContext implements AutoCloseable {
-        private final NativeCall call = new NativeCall();
-        private final long address = call.callLong(newContext);
+        private final Variant variant;
+        private final NativeCall call;
+        private final long address;
 
         /** Receives the output length, which for these ciphers always equals the input length. */
-        private final long written = call.allocate(Integer.BYTES).address();
+        private final long written;
+
+        private boolean bound;
+
+        CipherContext(int keyBytes) {
+            Variant found = variantsByKeyBytes.get(keyBytes);
+            if (found == null) {
+                throw new IllegalStateException("failed to start a cipher with a key of " + keyBytes + " bytes");
+            }
+            variant = found;
+            call = new NativeCall();
+            written = call.allocate(Integer.BYTES).address();
+            Long spare = variant.spareContexts().poll();
+            bound = spare != null;
+            address = spare != null ? spare : call.callLong(newContext);
+        }
 
         void start(boolean encrypt, byte[] key, byte[] nonce, byte[] associated) {
-            MemorySegment cipher = ciphersByKeyBytes.get(key.length);
-            if (cipher == null || address == 0) {
-                throw new IllegalStateException("failed to start a cipher with a key of " + key.length + " bytes");
-            }
-            require(call.call(
-                    init, address, call.callLong(cipher), 0, call.pointer(key), call.pointer(nonce), encrypt ? 1 : 0));
+            require(address == 0 ? 0 : 1);
+            long cipher = bound ? 0 : call.callLong(variant.function());
+            require(call.call(init, address, cipher, 0, call.pointer(key), call.pointer(nonce), encrypt ? 1 : 0));
+            bound = true;
             if (associated.length > 0) {
                 require(call.call(update, address, 0, written, call.pointer(associated), associated.length));
             }
@@ -117,7 +145,9 @@ final class NativeAead {
 
         @Override
         public void close() {
-            var _ = call.call(freeContext, address);
+            if (!bound || !variant.spareContexts().offer(address)) {
+                var _ = call.call(freeContext, address);
+            }
             call.close();
         }
     }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * collecting the old generation, and shrinks it only after a full collection, so one large image would permanently cost
  * a small host an eighth of its memory.
  *
- * <p>It also releases the pages of the program's files, in the first idle period after some work.
+ * <p>It also releases the pages of the program's files. Even background tasks map some again, so that is repeated.
  *
  * <p>A full collection pauses all threads, so it runs only after a nearly idle period. Not thread-safe.
  */
@@ -22,7 +22,7 @@ final class HeapTrimmer {
     static final Duration PERIOD = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(HeapTrimmer.class);
     private static final Duration WORK_MAX = PERIOD.dividedBy(10);
-    private static final Duration WORK_PER_RELEASE = Duration.ofMillis(500);
+    private static final Duration WORK_PER_RELEASE = Duration.ofMillis(50);
     private static final long GROWTH_BYTES_MIN = 12 << 20;
 
     private final LongSupplier heapBytes;

@@ -30,13 +30,19 @@ class HeapTrimmerTest {
     void releasesFilesOnceAfterEachBurstOfWork() {
         pass(3, 5000);
         assertThat(releases).isZero();
-        pass(5, 50);
+        pass(5, 5);
         assertThat(releases).isOne();
         assertThat(collections).isZero();
 
         pass(1, 2000);
-        pass(5, 50);
+        pass(5, 5);
         assertThat(releases).isEqualTo(2);
+    }
+
+    @Test
+    void releasesFilesAgainWhenBackgroundWorkAddsUp() {
+        pass(6, 25);
+        assertThat(releases).isEqualTo(3);
     }
 
     @Test

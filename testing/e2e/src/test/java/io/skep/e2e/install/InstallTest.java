@@ -91,6 +91,8 @@ class InstallTest {
                             .lines())
                     .containsExactly("enabled", "enabled", "active");
 
+            usesTheAotCacheOnlyWhereItWasCreated(host);
+
             assertThat(host.docker("ps").expectFailure()).contains("Permission denied");
             host.shell("usermod --append --groups skep pi").expect();
             host.docker("load", "-i", lab.image().toString()).expect();
@@ -116,6 +118,23 @@ class InstallTest {
             assertThat(host.shell(FILES).lines()).isSubsetOf(filesBefore);
             assertThat(host.directory().resolve("data")).isNotEmptyDirectory();
         }
+    }
+
+    private void usesTheAotCacheOnlyWhereItWasCreated(DebianHost host) throws IOException {
+        assertThat(host.shell("_JAVA_OPTIONS=-Xlog:class+load skep --version | grep ' picocli.CommandLine '")
+                        .expect())
+                .contains("source: shared objects file");
+        // Neither a copy that is upgraded in place nor a moved directory, whose AOT caches are invalid, may print a
+        // warning.
+        Files.copy(packages.resolve(ARCHIVE), host.directory().resolve(ARCHIVE));
+        assertThat(host.shell("cp -r /usr/lib/skep .; tar -xzf " + ARCHIVE + "; skep/bin/skep --version 2>&1")
+                        .expect())
+                .startsWith("skep ")
+                .doesNotContain("\n");
+        assertThat(host.shell("cd /usr/lib; mv skep moved; trap 'mv moved skep' EXIT; moved/bin/skepd --version 2>&1")
+                        .expect())
+                .startsWith("Skep version ")
+                .doesNotContain("\n");
     }
 
     private static void warningsHaveTheirPriorityInTheJournal(DebianHost host) {
@@ -212,15 +231,6 @@ class InstallTest {
 
         shell("install -d -m 700 etc/certs && cp skep-certs/machines/oak/*.* etc/certs/");
         shell("cp etc/certs/daemon.json etc/daemon.json && ln -s " + directory + "/skep/bin/skepd skepd");
-        shell("skep/bin/lib/train");
-        assertThat(shell("_JAVA_OPTIONS=-Xlog:class+load skep/bin/skep --version | grep ' picocli.CommandLine '"))
-                .contains("source: shared objects file");
-        // Neither an in-place upgrade nor a copy, whose AOT cache is invalid, may print a warning.
-        shell("tar -xz <" + archive + " && cp -r skep copy");
-        assertThat(shell("copy/bin/skep --version 2>&1")).startsWith("skep ").doesNotContain("\n");
-        assertThat(shell("mv skep moved && moved/bin/skepd --version 2>&1 && mv moved skep"))
-                .startsWith("Skep version ")
-                .doesNotContain("\n");
         String places = " --config-file=etc/daemon.json --data-root=" + directory + "/data --exec-root=" + directory
                 + "/run --pidfile=" + directory + "/pid --engine=none";
         assertThat(shell("./skepd --validate" + places)).contains("tcp://0.0.0.0:" + port);

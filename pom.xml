@@ -486,7 +486,7 @@
         <configuration>
           <failIfNoTests>false</failIfNoTests>
           <!-- The JVM reads the last property once, on the first connection of any test; skepd sets it itself. -->
-          <argLine>@{skep.test.agent} -XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=${skep.test.tier} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
+          <argLine>@{skep.test.agent} -XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=${skep.test.tier} -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djdk.http.auth.tunneling.disabledSchemes=</argLine>
           <trimStackTrace>false</trimStackTrace>
           <environmentVariables>
             <JAVA_HOME>${java.home}</JAVA_HOME>

@@ -113,8 +113,8 @@ final class StreamExchange {
             if (received == in.length) {
                 in = Arrays.copyOf(in, Math.min(wanted, 2 * in.length));
             }
-            int room = Math.min(wanted, in.length) - received;
-            int count = channel.read(ByteBuffer.wrap(in, received, Math.min(room, SLICE_BYTES)));
+            int freeBytes = Math.min(wanted, in.length) - received;
+            int count = channel.read(ByteBuffer.wrap(in, received, Math.min(freeBytes, SLICE_BYTES)));
             if (count < 0) {
                 throw new IOException("connection closed before the message was complete");
             }

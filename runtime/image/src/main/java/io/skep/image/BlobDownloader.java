@@ -140,7 +140,7 @@ final class BlobDownloader {
             throws IOException, InterruptedException {
         String upload = "skep-" + content.digest();
         Duration pause = settings.retryDelay();
-        boolean anew = false;
+        boolean restarted = false;
         for (int attempt = 1; ; attempt++) {
             long offset = contents.uploadedBytes(upload);
             if (offset > content.size()) {
@@ -177,8 +177,8 @@ final class BlobDownloader {
                 boolean wrong = incoming != null && incoming.failure == null && text.contains("unexpected commit");
                 boolean passing = (incoming != null && incoming.failure != null) || text.contains("locked for");
                 boolean otherPlace = wrong && from.onDigestMismatch(content.digest());
-                if (wrong && (offset > 0 || otherPlace) && !anew) {
-                    anew = true;
+                if (wrong && (offset > 0 || otherPlace) && !restarted) {
+                    restarted = true;
                     contents.abort(upload);
                     continue;
                 }

@@ -312,8 +312,8 @@ final class ConfigurationFile {
     }
 
     private void addCacheSize(ConfigJson.Member option, List<String> sizes) {
-        boolean isRoom = option.name().matches("(?i)(default)?(keepStorage|reservedSpace|maxUsedSpace)");
-        if (isRoom && option.value() instanceof ConfigJson.Text(Position at, String text)) {
+        boolean isSize = option.name().matches("(?i)(default)?(keepStorage|reservedSpace|maxUsedSpace)");
+        if (isSize && option.value() instanceof ConfigJson.Text(Position at, String text)) {
             if (!text.isEmpty() && !text.endsWith("%")) {
                 try {
                     var _ = ByteSizes.parse(text);

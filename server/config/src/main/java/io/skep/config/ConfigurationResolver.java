@@ -77,7 +77,7 @@ final class ConfigurationResolver {
 
     private final Map<ConfigKey, List<RawSetting>> file;
     private final Map<ConfigKey, List<RawSetting>> flags;
-    private final HostEnvironment surroundings;
+    private final HostEnvironment hostEnvironment;
     private final Map<ConfigKey, List<Row>> rows = new EnumMap<>(ConfigKey.class);
 
     /** An effective value and its sources: one line of {@code skep daemon config}. */
@@ -89,10 +89,10 @@ final class ConfigurationResolver {
     ConfigurationResolver(
             Map<ConfigKey, List<RawSetting>> file,
             Map<ConfigKey, List<RawSetting>> flags,
-            HostEnvironment surroundings) {
+            HostEnvironment hostEnvironment) {
         this.file = file;
         this.flags = flags;
-        this.surroundings = surroundings;
+        this.hostEnvironment = hostEnvironment;
     }
 
     /**
@@ -103,12 +103,12 @@ final class ConfigurationResolver {
     static Resolved resolved(
             Map<ConfigKey, List<RawSetting>> file,
             Map<ConfigKey, List<RawSetting>> flags,
-            HostEnvironment surroundings) {
+            HostEnvironment hostEnvironment) {
         Map<ConfigKey, List<RawSetting>> fileLeft = new HashMap<>(file);
         Map<ConfigKey, List<RawSetting>> flagsLeft = new HashMap<>(flags);
         List<ConfigurationException> errors = new ArrayList<>();
         while (true) {
-            ConfigurationResolver settings = new ConfigurationResolver(fileLeft, flagsLeft, surroundings);
+            ConfigurationResolver settings = new ConfigurationResolver(fileLeft, flagsLeft, hostEnvironment);
             try {
                 Configuration configuration = settings.resolve();
                 if (errors.isEmpty()) {
@@ -145,7 +145,8 @@ final class ConfigurationResolver {
         boolean insecure = bool(ConfigKey.INSECURE_PLAIN_TCP, "false", DEFAULT);
         List<ListenHost> hosts = hosts(tls.mode(), insecure);
         RawSetting group = single(ConfigKey.GROUP, "docker", DEFAULT);
-        String pidFile = single(ConfigKey.PIDFILE, surroundings.defaultPidFile().toString(), DEFAULT)
+        String pidFile = single(
+                        ConfigKey.PIDFILE, hostEnvironment.defaultPidFile().toString(), DEFAULT)
                 .text();
         Configuration.Log log = log();
         bool(ConfigKey.RAW_LOGS, "true", DEFAULT);
@@ -156,8 +157,8 @@ final class ConfigurationResolver {
                 tls,
                 insecure,
                 minApiVersion(),
-                path(ConfigKey.DATA_ROOT, surroundings.defaultDataRoot()),
-                path(ConfigKey.EXEC_ROOT, surroundings.defaultExecRoot()),
+                path(ConfigKey.DATA_ROOT, hostEnvironment.defaultDataRoot()),
+                path(ConfigKey.EXEC_ROOT, hostEnvironment.defaultExecRoot()),
                 pidFile.isEmpty() ? Optional.empty() : Optional.of(absolute(ConfigKey.PIDFILE, pidFile)),
                 labels(),
                 resources(),
@@ -191,7 +192,7 @@ final class ConfigurationResolver {
 
     /** As in dockerd, setting {@code tlsverify} enables TLS, even if its value is false. */
     private Configuration.Tls tls() {
-        String environment = surroundings.variables().getOrDefault("DOCKER_TLS_VERIFY", "");
+        String environment = hostEnvironment.variables().getOrDefault("DOCKER_TLS_VERIFY", "");
         RawSetting verify = environment.isEmpty()
                 ? single(ConfigKey.TLSVERIFY, "false", DEFAULT)
                 : single(ConfigKey.TLSVERIFY, "true", new SettingSource.Environment("DOCKER_TLS_VERIFY"));
@@ -202,9 +203,9 @@ final class ConfigurationResolver {
             rows.put(ConfigKey.TLS, List.of(new Row("true", List.of(verify.source()))));
         }
         TlsMode mode = verified ? TlsMode.MUTUAL : asked || mentioned ? TlsMode.SERVER : TlsMode.OFF;
-        Path directory = surroundings.defaultCertificates();
+        Path directory = hostEnvironment.defaultCertificates();
         SettingSource directorySource =
-                surroundings.variables().getOrDefault("DOCKER_CERT_PATH", "").isEmpty()
+                hostEnvironment.variables().getOrDefault("DOCKER_CERT_PATH", "").isEmpty()
                         ? DEFAULT
                         : new SettingSource.Environment("DOCKER_CERT_PATH");
         return new Configuration.Tls(
@@ -217,15 +218,16 @@ final class ConfigurationResolver {
     private List<ListenHost> hosts(TlsMode mode, boolean insecure) {
         List<RawSetting> written = all(ConfigKey.HOSTS);
         if (written.isEmpty()) {
-            String fallback = surroundings.inheritedSockets() ? "fd://" : "unix://" + surroundings.defaultSocket();
+            String fallback =
+                    hostEnvironment.inheritedSockets() ? "fd://" : "unix://" + hostEnvironment.defaultSocket();
             SettingSource source =
-                    surroundings.inheritedSockets() ? new SettingSource.Environment("LISTEN_FDS") : DEFAULT;
+                    hostEnvironment.inheritedSockets() ? new SettingSource.Environment("LISTEN_FDS") : DEFAULT;
             written = List.of(new RawSetting(fallback, source));
         }
         List<ListenHost> hosts = parsed(
                 ConfigKey.HOSTS,
                 written,
-                text -> ListenHost.parse(text, mode != TlsMode.OFF, surroundings.defaultSocket()));
+                text -> ListenHost.parse(text, mode != TlsMode.OFF, hostEnvironment.defaultSocket()));
         for (int i = 0; i < hosts.size(); i++) {
             if (hosts.get(i) instanceof ListenHost.Tcp tcp
                     && mode != TlsMode.MUTUAL

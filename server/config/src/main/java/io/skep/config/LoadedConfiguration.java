@@ -41,13 +41,13 @@ public record LoadedConfiguration(
      *
      * @throws ConfigurationException listing every invalid key in the file, or else every invalid value
      */
-    public static LoadedConfiguration load(DaemonArguments arguments, HostEnvironment surroundings) {
+    public static LoadedConfiguration load(DaemonArguments arguments, HostEnvironment hostEnvironment) {
         Path named = arguments.configurationFile();
-        Path path = named == null ? surroundings.defaultConfigurationFile() : named;
+        Path path = named == null ? hostEnvironment.defaultConfigurationFile() : named;
         boolean read = named != null || Files.exists(path);
         ConfigurationFile file = read ? ConfigurationFile.read(path) : ConfigurationFile.none(path);
         ConfigurationResolver.Resolved settings =
-                ConfigurationResolver.resolved(file.settings(), arguments.flags(), surroundings);
+                ConfigurationResolver.resolved(file.settings(), arguments.flags(), hostEnvironment);
         List<Value> values = new ArrayList<>();
         settings.rows().forEach((key, rows) -> {
             if (rows.isEmpty()) {

@@ -88,8 +88,9 @@ class ConfigJsonParserTest {
     private static void readsOrRefuses(byte[] bytes) {
         Path path = Path.of("/etc/skep/daemon.json");
         try {
-            HostEnvironment surroundings = new HostEnvironment(java.util.Map.of(), false, Path.of("/root"), false);
-            new ConfigurationResolver(ConfigurationFile.parse(path, bytes).settings(), java.util.Map.of(), surroundings)
+            HostEnvironment hostEnvironment = new HostEnvironment(java.util.Map.of(), false, Path.of("/root"), false);
+            new ConfigurationResolver(
+                            ConfigurationFile.parse(path, bytes).settings(), java.util.Map.of(), hostEnvironment)
                     .resolve();
         } catch (ConfigurationException mistake) {
             assertThat(String.valueOf(mistake.getMessage()).split("\n", -1))

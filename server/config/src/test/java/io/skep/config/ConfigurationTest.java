@@ -990,7 +990,7 @@ class ConfigurationTest {
         return load(json, LINUX, flags);
     }
 
-    private LoadedConfiguration load(String json, HostEnvironment surroundings, String... flags) {
+    private LoadedConfiguration load(String json, HostEnvironment hostEnvironment, String... flags) {
         try {
             Files.writeString(file(), json);
         } catch (IOException e) {
@@ -998,6 +998,6 @@ class ConfigurationTest {
         }
         List<String> arguments = new java.util.ArrayList<>(List.of(flags));
         arguments.add("--config-file=" + file());
-        return LoadedConfiguration.load(DaemonArguments.parse(arguments), surroundings);
+        return LoadedConfiguration.load(DaemonArguments.parse(arguments), hostEnvironment);
     }
 }

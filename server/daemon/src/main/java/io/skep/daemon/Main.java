@@ -43,14 +43,14 @@ public final class Main {
             ApiServer.preloadTransport();
             ServiceManager serviceManager =
                     ServiceManager.of(System.getenv(), ProcessHandle.current().pid());
-            HostEnvironment surroundings =
+            HostEnvironment hostEnvironment =
                     HostEnvironment.ofThisProcess(!serviceManager.sockets().isEmpty());
-            LoadedConfiguration loaded = LoadedConfiguration.load(arguments, surroundings);
+            LoadedConfiguration loaded = LoadedConfiguration.load(arguments, hostEnvironment);
             if (arguments.validate()) {
                 return validate(loaded);
             }
             StandardErrorLog.configure(loaded.configuration().log());
-            return daemon(loaded, arguments, surroundings, serviceManager).run(Daemon.NOTHING);
+            return daemon(loaded, arguments, hostEnvironment, serviceManager).run(Daemon.NOTHING);
         } catch (ConfigurationException mistake) {
             System.err.println("skepd: " + mistake.getMessage());
             return mistake.isUsage() ? USAGE : FAILURE;
@@ -64,9 +64,9 @@ public final class Main {
     static Daemon daemon(
             LoadedConfiguration loaded,
             DaemonArguments arguments,
-            HostEnvironment surroundings,
+            HostEnvironment hostEnvironment,
             ServiceManager serviceManager) {
-        return new Daemon(loaded, () -> LoadedConfiguration.load(arguments, surroundings), serviceManager);
+        return new Daemon(loaded, () -> LoadedConfiguration.load(arguments, hostEnvironment), serviceManager);
     }
 
     private static int validate(LoadedConfiguration loaded) throws StartException {

@@ -109,11 +109,11 @@ final class Training {
                 "--data-root=" + directory.resolve("data"),
                 "--exec-root=" + directory.resolve("exec"),
                 "--pidfile=" + directory.resolve("pid")));
-        HostEnvironment surroundings = new HostEnvironment(Map.of(), false, directory, false);
-        LoadedConfiguration loaded = LoadedConfiguration.load(parsed, surroundings);
+        HostEnvironment hostEnvironment = new HostEnvironment(Map.of(), false, directory, false);
+        LoadedConfiguration loaded = LoadedConfiguration.load(parsed, hostEnvironment);
         StandardErrorLog.configure(loaded.configuration().log());
         // Created through Main, so that the cache contains that class too.
-        Daemon daemon = Main.daemon(loaded, parsed, surroundings, ServiceManager.of(Map.of(), 0));
+        Daemon daemon = Main.daemon(loaded, parsed, hostEnvironment, ServiceManager.of(Map.of(), 0));
         return daemon.run(() -> {
             work.run();
             daemon.requestStop();

@@ -30,11 +30,11 @@ final class NodeTournament {
     private long[] mostNanoCpus;
     private long[] mostMemoryBytes;
 
-    NodeTournament(boolean knowsRoom) {
-        this.tracksResources = knowsRoom;
+    NodeTournament(boolean tracksResources) {
+        this.tracksResources = tracksResources;
         Arrays.fill(winners, NONE);
-        mostNanoCpus = new long[knowsRoom ? 2 * CAPACITY_MIN : 0];
-        mostMemoryBytes = new long[knowsRoom ? 2 * CAPACITY_MIN : 0];
+        mostNanoCpus = new long[tracksResources ? 2 * CAPACITY_MIN : 0];
+        mostMemoryBytes = new long[tracksResources ? 2 * CAPACITY_MIN : 0];
         Arrays.fill(mostNanoCpus, Long.MIN_VALUE);
         Arrays.fill(mostMemoryBytes, Long.MIN_VALUE);
     }

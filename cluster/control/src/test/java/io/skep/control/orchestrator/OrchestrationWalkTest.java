@@ -444,9 +444,9 @@ class OrchestrationWalkTest {
             Map<String, Integer> active = new HashMap<>();
             long nanoCpus = 0;
             for (Task task : state.tasksOfNode(node.getId())) {
-                boolean holdsRoom =
+                boolean holdsResources =
                         task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE && !TaskStates.isTerminal(task);
-                if (!holdsRoom) {
+                if (!holdsResources) {
                     continue;
                 }
                 for (PortConfig port : task.getEndpoint().getPortsList()) {

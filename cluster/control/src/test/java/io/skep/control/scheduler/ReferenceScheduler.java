@@ -64,7 +64,7 @@ final class ReferenceScheduler implements Loop {
     private final Map<String, Set<String>> boundByNode = new HashMap<>();
     private final Set<String> boundToTry = new LinkedHashSet<>();
     private final Set<String> neverStarted = new LinkedHashSet<>();
-    private boolean roomChanged;
+    private boolean resourcesChanged;
     private @Nullable Instant retryAt;
     private long step = -1;
     private int writesLeft;
@@ -82,7 +82,7 @@ final class ReferenceScheduler implements Loop {
                 load(task.getNodeId()).fail(task, failedAt);
             }
         }
-        roomChanged = false;
+        resourcesChanged = false;
     }
 
     @Override
@@ -109,7 +109,7 @@ final class ReferenceScheduler implements Loop {
             loads.remove(event.id());
         }
         if (Nodes.affectsPlacement(event)) {
-            roomChanged = true;
+            resourcesChanged = true;
             boundToTry.addAll(boundByNode.getOrDefault(event.id(), Set.of()));
         }
     }
@@ -179,7 +179,7 @@ final class ReferenceScheduler implements Loop {
 
     private void count(Task task) {
         Task before = counted.get(task.getId());
-        boolean takes = takesRoom(task);
+        boolean takes = takesResources(task);
         if (before == null && !takes) {
             return;
         }
@@ -193,7 +193,7 @@ final class ReferenceScheduler implements Loop {
             counted.remove(before.getId());
             ReferenceNodeLoad load = load(before.getNodeId());
             load.remove(before);
-            roomChanged = true;
+            resourcesChanged = true;
             boundToTry.addAll(boundByNode.getOrDefault(before.getNodeId(), Set.of()));
             if (load.isEmpty()) {
                 loads.remove(before.getNodeId());
@@ -202,12 +202,12 @@ final class ReferenceScheduler implements Loop {
         if (takes) {
             counted.put(task.getId(), task);
             load(task.getNodeId()).add(task);
-            roomChanged = true;
+            resourcesChanged = true;
             boundToTry.addAll(boundByNode.getOrDefault(task.getNodeId(), Set.of()));
         }
     }
 
-    private static boolean takesRoom(Task task) {
+    private static boolean takesResources(Task task) {
         return !task.getNodeId().isEmpty()
                 && task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
                 && !TaskStates.isTerminal(task);
@@ -232,10 +232,10 @@ final class ReferenceScheduler implements Loop {
             boundToTry.remove(id);
             confirm(transaction, now, id);
         }
-        if (roomChanged && !waiting.isEmpty() && retryAt == null) {
+        if (resourcesChanged && !waiting.isEmpty() && retryAt == null) {
             retryAt = now.plus(RETRY_DELAY);
         }
-        roomChanged = false;
+        resourcesChanged = false;
         if (retryAt != null && !retryAt.isAfter(now)) {
             retryAt = null;
             groupsToTry.addAll(waiting.keySet());

@@ -329,13 +329,13 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
     /**
      * Returns the nodes that have a blob of the image.
      *
-     * @param anew whether to bypass the cache, because the tag may have been set since
+     * @param bypassCache whether to bypass the cache, because the tag may have been set since
      */
-    private Holders holders(String image, boolean anew) throws InterruptedException {
+    private Holders holders(String image, boolean bypassCache) throws InterruptedException {
         long now = System.nanoTime();
         synchronized (holders) {
             Holders known = holders.get(image);
-            if (!anew && known != null && now - known.sinceNanos() < KNOWN.toNanos()) {
+            if (!bypassCache && known != null && now - known.sinceNanos() < KNOWN.toNanos()) {
                 return known;
             }
         }

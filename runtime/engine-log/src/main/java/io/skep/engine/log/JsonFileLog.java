@@ -416,12 +416,12 @@ final class JsonFileLog implements ContainerLog {
                 }
                 // Both values are sampled before the read: if the file was already rotated or the container had exited,
                 // EOF is final.
-                int room = buffer.length - begun;
-                long most = follow || at < lastGeneration ? room : at > lastGeneration ? 0 : lastBytes - offset;
+                int freeBytes = buffer.length - begun;
+                long most = follow || at < lastGeneration ? freeBytes : at > lastGeneration ? 0 : lastBytes - offset;
                 if (most <= 0) {
                     return 0;
                 }
-                int length = in.read(buffer, begun, (int) Math.min(room, most));
+                int length = in.read(buffer, begun, (int) Math.min(freeBytes, most));
                 if (length > 0) {
                     offset += length;
                     return length;

@@ -295,7 +295,7 @@ public final class Pipes implements AutoCloseable {
     /** The write end of a pipe. */
     final class PipeWriter extends Handle implements AutoCloseable {
         private final ReentrantLock lock = new ReentrantLock();
-        private final Condition room = lock.newCondition();
+        private final Condition notFull = lock.newCondition();
         private boolean writable;
         private boolean closed;
 
@@ -308,7 +308,7 @@ public final class Pipes implements AutoCloseable {
             lock.lock();
             try {
                 writable = true;
-                room.signalAll();
+                notFull.signalAll();
             } finally {
                 lock.unlock();
             }
@@ -336,7 +336,7 @@ public final class Pipes implements AutoCloseable {
                     writable = false;
                     watch(LinuxPipes.EPOLLOUT);
                     while (!writable && !closed) {
-                        room.await();
+                        notFull.await();
                     }
                 }
                 return !closed;
@@ -351,7 +351,7 @@ public final class Pipes implements AutoCloseable {
             lock.lock();
             try {
                 closed = true;
-                room.signalAll();
+                notFull.signalAll();
                 release();
             } finally {
                 lock.unlock();

@@ -135,7 +135,7 @@ class FaultToleranceTest {
                 .contains("The swarm does not have a leader");
         leader.reconnect();
         Await.until(
-                "the mended manager is reachable",
+                "the reconnected manager is reachable",
                 LabSwarm.SOON,
                 () -> swarm.node(other, leader).endsWith("Reachable"),
                 () -> swarm.nodes(other).toString());
@@ -248,7 +248,7 @@ class FaultToleranceTest {
         }
         full.exec("rm", ballast).expect();
         Await.until(
-                "the manager with room again knows all services",
+                "the manager with free space again knows all services",
                 LabSwarm.SOON,
                 () -> full.docker("service", "ls", "-q", "--filter", "label=ballast")
                                 .out()

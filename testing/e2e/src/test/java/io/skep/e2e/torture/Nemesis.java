@@ -166,7 +166,7 @@ final class Nemesis {
         } finally {
             Collections.shuffle(broken, random);
             for (ActiveFault each : broken) {
-                timeline.accept("mend " + each.fault() + " of " + names(each.victims()));
+                timeline.accept("repair " + each.fault() + " of " + names(each.victims()));
                 each.heal().run();
                 each.victims().forEach(this::awaitAnswer);
             }
@@ -521,7 +521,7 @@ final class Nemesis {
 
     /** Waits until every manager is running, accepts a write and reads it back. */
     private void assertRecovers() {
-        timeline.accept("all is mended; the cluster is to answer");
+        timeline.accept("all faults are repaired; waiting for the cluster to respond");
         for (LabHost host : hosts) {
             if (!host.isRunning()) {
                 throw new AssertionError("the engine of " + host.name() + " ended by itself");
@@ -538,7 +538,7 @@ final class Nemesis {
                 }
                 if (System.nanoTime() > deadline) {
                     throw new AssertionError(host.name() + " takes no writes " + RECOVERY.toSeconds()
-                            + " s after all was mended: " + answer);
+                            + " s after all faults were repaired: " + answer);
                 }
                 pause(100);
             }

@@ -331,7 +331,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
         }
 
         @Override
-        public void configureNode(NodeAddresses addresses, NetworkAttacher places, ManagerConnector door) {
+        public void configureNode(NodeAddresses addresses, NetworkAttacher attacher, ManagerConnector connector) {
             throw new UnsupportedOperationException("not called by the agent core");
         }
 

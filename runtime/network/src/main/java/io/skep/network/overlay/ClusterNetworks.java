@@ -667,7 +667,23 @@ public final class ClusterNetworks implements AutoCloseable {
             }
             attachment = tracked.attachment();
         }
-        services.attach(container, attachment);
+        try {
+            services.attach(container, attachment);
+        } catch (IOException e) {
+            if (!detachIfGone(container)) {
+                throw e;
+            }
+        }
+        var _ = detachIfGone(container);
+    }
+
+    /** Rules are installed without the lock, so the container may have left its networks in the meantime. */
+    private synchronized boolean detachIfGone(String container) {
+        boolean gone = !containers.containsKey(container);
+        if (gone) {
+            services.detach(container);
+        }
+        return gone;
     }
 
     /** Installs the current virtual IP rules in adopted containers. */

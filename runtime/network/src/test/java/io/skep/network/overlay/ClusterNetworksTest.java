@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests two cluster nodes in network namespaces that are connected by a veth pair. */
 @Timeout(60)
@@ -183,6 +185,22 @@ final class ClusterNetworksTest {
             delayed.removeFirst().run();
             assertThat(withdrawn).isCompleted();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void forgetsAContainerThatLeavesWhileItsRulesAreInstalled(boolean namespaceIsGone) throws IOException {
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        servicesOfOne.duringAttach = () -> {
+            one.leave(WEB.id(), "x");
+            if (namespaceIsGone) {
+                throw new IOException("no such file or directory");
+            }
+        };
+
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
+
+        assertThat(servicesOfOne.attached).isEmpty();
     }
 
     @Test

@@ -1,8 +1,10 @@
 package io.skep.network.overlay;
 
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ServiceNetwork;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,14 +29,21 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     /** Whether callbacks are held until {@link #finish}, to simulate a slow kernel update. */
     boolean isBusy;
 
+    /** Runs when a container's rules are installed. The container is recorded even if this fails. */
+    NetworkDiff.Step duringAttach = () -> {};
+
     private final List<Runnable> waiting = new ArrayList<>();
 
     @Override
     public void setProxyBackends(Map<String, ProxyBackend> backends) {}
 
     @Override
-    public void attach(String container, Attachment attachment) {
-        attached.add(container);
+    public void attach(String container, Attachment attachment) throws IOException {
+        try {
+            duringAttach.run();
+        } finally {
+            attached.add(container);
+        }
     }
 
     @Override

@@ -74,14 +74,11 @@ final class Browser implements AutoCloseable {
     private final Process driver;
     private final String session;
 
-    /** @param profile the directory for all that the browser writes */
-    Browser(Path profile) throws IOException {
-        this(profile, Map.of(), List.of());
-    }
-
     /**
-     * Starts a browser in a host's network namespace. Chromium aborts its HTTP/2 requests whenever an interface
-     * changes, as other labs' interfaces do in this machine's namespace.
+     * Starts a browser in a host's network namespace. Chromium aborts pending requests whenever an interface changes,
+     * as other labs' interfaces do in this machine's namespace.
+     *
+     * @param profile the directory for all that the browser writes
      */
     static Browser on(LabHost host, Path profile, String... flags) throws IOException {
         Path launcher = Files.writeString(

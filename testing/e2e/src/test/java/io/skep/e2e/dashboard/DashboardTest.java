@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(1)
 class DashboardTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final Path STACK_FILE = HOME.resolve("testing/e2e/src/test/resources/dashboard/shop.yaml");
@@ -40,6 +42,10 @@ class DashboardTest {
     private final Lab lab = new Lab("page");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final List<Process> servers = new ArrayList<>();
+
+    /** Runs the browser and {@code skep dashboard}. It has no daemon, so its interfaces never change. */
+    private LabHost laptop;
+
     private LabHost manager;
     private LabHost worker;
     private Browser browser;
@@ -48,10 +54,11 @@ class DashboardTest {
 
     @BeforeAll
     void start() throws IOException {
+        laptop = lab.add(3);
         manager = lab.add(1);
         worker = lab.add(2);
         Path image = lab.image();
-        lab.hosts().parallelStream().forEach(host -> {
+        Stream.of(manager, worker).parallel().forEach(host -> {
             host.startWithContainers();
             host.load(image);
         });
@@ -61,7 +68,7 @@ class DashboardTest {
         // Before the worker joins, so that the volume is on the manager.
         docker("stack", "deploy", "--resolve-image=never", "-c", STACK_FILE.toString(), "shop");
         Process server = startDashboard(manager.socket());
-        browser = new Browser(lab.state().resolve("browser"));
+        browser = Browser.on(laptop, Files.createDirectories(lab.state().resolve("browser")));
         audit = new PageAudit(browser);
         swarm.awaitRunning(manager, "shop_db", 1);
         swarm.join(worker, "worker");
@@ -485,7 +492,8 @@ class DashboardTest {
     }
 
     private Process startDashboard(String host) throws IOException {
-        ProcessBuilder command = new ProcessBuilder(HOME + "/bin/skep", "dashboard");
+        ProcessBuilder command =
+                new ProcessBuilder("nsenter", "--net=/run/netns/" + laptop.name(), HOME + "/bin/skep", "dashboard");
         command.environment().put("DOCKER_HOST", host);
         servers.add(command.redirectErrorStream(true).start());
         return servers.getLast();

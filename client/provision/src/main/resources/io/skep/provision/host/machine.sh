@@ -64,35 +64,8 @@ for unit in skepd docker; do
   esac
 done
 
-# A rootless dockerd, or one in a container, has other namespaces and another socket.
-namespaces() { readlink "/proc/$1/ns/pid" "/proc/$1/ns/user" "/proc/$1/ns/net"; }
-grep -lsx dockerd /proc/[0-9]*/comm | while IFS=/ read -r _ _ pid _; do
-  [ "$(namespaces "$pid")" = "$(namespaces $$)" ] || continue
-  unit=$(grep -so '[^/]*\.service$' "/proc/$pid/cgroup" | tail -n 1)
-  # One that was started manually is in the unit of sshd or cron.
-  case $unit in
-    *docker*) ;;
-    *) [ "$(systemctl show --value -p MainPID "$unit" 2>/dev/null)" = "$pid" ] || unit=$pid ;;
-  esac
-  echo "docker-running $unit"
-  # Since version 28, Docker drops packets for unpublished ports whatever the policy.
-  case $(iptables -w 2 -S 2>/dev/null | grep -E '^-P FORWARD|^-N DOCKER(-FORWARD)?$|^-A DOCKER ! -i .* -j DROP$') in
-    *DROP* | *DOCKER-FORWARD*) ;;
-    *ACCEPT*DOCKER) echo "docker-unfiltered yes" ;;
-  esac
-done
-{
-  # A removed package leaves its init script enabled.
-  ! has dockerd || printf '%s\n' docker.service docker.socket
-  grep -lsE '^ExecStart=(.*[/. ])?dockerd( |$)' /etc/systemd/system/*.wants/*.service || true
-} | while read -r path; do
-  unit=${path##*/}
-  # An adoption leaves Docker's units enabled, with a condition that fails.
-  [ ! -e "/etc/systemd/system/$unit.d/zz-skep-adoption.conf" ] || continue
-  if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ] || systemctl --quiet is-active "$unit" 2>/dev/null; then
-    echo "docker-enabled $unit"
-  fi
-done
+running_engines
+enabled_engines
 [ ! -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ] || echo "beside-docker yes"
 
 # Last, so that the time is as close to the response as possible.

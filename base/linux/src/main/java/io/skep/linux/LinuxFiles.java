@@ -34,7 +34,7 @@ public final class LinuxFiles {
     private static final long OPENAT2 = 437;
     private static final int OPEN_HOW_BYTES = 24;
     private static final int XATTR_BYTES_MAX = 64 << 10;
-    private static final int AT_FDCWD = -100;
+    static final int AT_FDCWD = -100;
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
 
     private static final MemorySegment OPEN = NativeCall.function("open");
@@ -76,8 +76,12 @@ public final class LinuxFiles {
     }
 
     static int create(Path path) throws LinuxException {
+        return create(path, O_WRONLY | O_CREAT | O_EXCL);
+    }
+
+    static int create(Path path, int flags) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            int descriptor = call.call(OPEN, call.pointer(path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+            int descriptor = call.call(OPEN, call.pointer(path), flags | O_CLOEXEC, 0600);
             return call.check(descriptor, "create " + path);
         }
     }

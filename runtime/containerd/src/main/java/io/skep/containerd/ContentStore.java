@@ -174,18 +174,57 @@ public final class ContentStore {
 
     /** Stores a blob as {@code source} produces it. */
     public StoredBlob write(String reference, Lease lease, Source source) throws IOException, InterruptedException {
-        try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), 0)) {
-            Map<String, String> labels = source.write(upload);
-            StoredBlob stored = new StoredBlob(upload.digest(), upload.sizeBytes());
-            // A record whose file is lost would make containerd discard the upload; this drops it.
-            var _ = info(stored.digest());
-            // An upload does not add an existing blob to the lease, so it could be garbage-collected concurrently.
-            lease.addContent(stored.digest());
-            upload.commit(stored.digest(), stored.size(), labels);
-            return stored;
+        Optional<LocalBlob> local = LocalBlob.create(containerd.blobFiles());
+        try {
+            return local.isPresent()
+                    ? writeLocally(local.get(), reference, lease, source)
+                    : upload(reference, lease, source);
         } catch (IOException e) {
             throw failure(reference, e);
         }
+    }
+
+    private StoredBlob writeLocally(LocalBlob blob, String reference, Lease lease, Source source) throws IOException {
+        try (blob) {
+            Map<String, String> labels = source.write(blob);
+            StoredBlob stored = blob.finish();
+            if (retain(stored.digest(), lease)) {
+                return stored;
+            }
+            blob.link(stored.digest());
+            WriteContentRequest.Builder request =
+                    writeRequest(reference).setTotal(stored.size()).setExpected(stored.digest());
+            try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), request, 0)) {
+                // Nothing is left to send, unless containerd shares no content or has just collected the file.
+                blob.read(upload.skipStored()).transferTo(upload);
+                upload.commit(stored.digest(), stored.size(), labels);
+            } catch (IOException e) {
+                if (!isRejection(e, Status.Code.ALREADY_EXISTS)) {
+                    throw e;
+                }
+            }
+            return stored;
+        }
+    }
+
+    /** Stores a blob through the API alone. */
+    StoredBlob upload(String reference, Lease lease, Source source) throws IOException {
+        try (ContentUpload upload = new ContentUpload(containerd, lease.interceptor(), writeRequest(reference), 0)) {
+            Map<String, String> labels = source.write(upload);
+            StoredBlob stored = new StoredBlob(upload.digest(), upload.sizeBytes());
+            var _ = retain(stored.digest(), lease);
+            upload.commit(stored.digest(), stored.size(), labels);
+            return stored;
+        }
+    }
+
+    /**
+     * Prepares the commit of a blob, and returns whether it exists already. An upload would not add an existing blob to
+     * the lease, and containerd would discard it for a record whose file is lost.
+     */
+    private boolean retain(String digest, Lease lease) {
+        lease.addContent(digest);
+        return has(digest);
     }
 
     /**
@@ -213,9 +252,7 @@ public final class ContentStore {
      * @throws IOException if the digest does not match
      */
     public void commit(String reference, String digest, Lease lease) throws IOException, InterruptedException {
-        // An upload does not add an existing blob to the lease.
-        lease.addContent(digest);
-        if (has(digest)) {
+        if (retain(digest, lease)) {
             abort(reference);
             return;
         }

@@ -23,7 +23,7 @@ final class ContentUpload extends OutputStream {
     private ByteString chunk = ByteString.EMPTY;
     private long sentBytes;
     private boolean responsePending;
-    private String reportedDigest = "";
+    private WriteContentResponse reported = WriteContentResponse.getDefaultInstance();
 
     /** containerd aborted the upload. */
     static final class RejectedException extends IOException {
@@ -85,10 +85,17 @@ final class ContentUpload extends OutputStream {
             send(template.toBuilder().setAction(WriteAction.WRITE), false);
         }
         send(template.toBuilder().setAction(WriteAction.STAT), false);
-        if (reportedDigest.isEmpty()) {
+        if (reported.getDigest().isEmpty()) {
             throw new IOException("containerd reported no digest for upload " + template.getRef());
         }
-        return reportedDigest;
+        return reported.getDigest();
+    }
+
+    /** Continues after the bytes that containerd has already, and returns their number. Call it before any write. */
+    long skipStored() throws IOException {
+        send(template.toBuilder().setAction(WriteAction.STAT), false);
+        sentBytes = reported.getOffset();
+        return sentBytes;
     }
 
     /** Commits the upload and syncs it to disk. Succeeds if the blob already exists. */
@@ -153,7 +160,7 @@ final class ContentUpload extends OutputStream {
                     .withDescription("containerd closed the upload stream")
                     .asException();
         }
-        reportedDigest = response.getDigest();
+        reported = response;
     }
 
     @Override

@@ -26,8 +26,13 @@ public final class ContainerdFixture implements AutoCloseable {
 
     /** Takes ownership of the directory, and deletes it on close. */
     public ContainerdFixture(Path directory) throws IOException {
+        this(directory, "containerd");
+    }
+
+    /** Starts containerd through another command. */
+    ContainerdFixture(Path directory, String command) throws IOException {
         this.directory = directory;
-        process = new ContainerdProcess("containerd", directory.resolve("data"), directory.resolve("run"));
+        process = new ContainerdProcess(command, directory.resolve("data"), directory.resolve("run"));
         containerd = new Containerd(process.socket(), "skep-test", loops);
         containerd
                 .version()

@@ -37,9 +37,12 @@ final class BlobFiles {
         return known;
     }
 
-    /** Returns the content store's directory, which unlike that of the blobs always exists. */
+    /** Returns the content store's directory, or its parent until containerd 2 creates it for the first blob. */
     Optional<Path> root() {
-        return directory().map(blobs -> blobs.resolve("../..").normalize());
+        return directory()
+                .map(blobs -> blobs.resolve("../..").normalize())
+                .map(store ->
+                        Files.isDirectory(store) ? store : store.resolve("..").normalize());
     }
 
     /** Makes the blobs that were committed so far survive a power cut. */

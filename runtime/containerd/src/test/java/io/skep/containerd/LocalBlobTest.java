@@ -79,9 +79,9 @@ final class LocalBlobTest {
                     }))
                     .hasMessage("connection reset");
 
-            try (Stream<Path> paths =
-                    Files.walk(fixture.containerd.blobFiles().root().orElseThrow())) {
-                assertThat(paths.filter(Files::isRegularFile)).isEmpty();
+            try (Stream<Path> paths = Files.walk(fixture.directory.resolve("data"))) {
+                assertThat(paths.filter(Files::isRegularFile))
+                        .allMatch(file -> file.toString().endsWith(".db"));
             }
         }
     }

@@ -9,8 +9,6 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.util.zip.Deflater;
-import java.util.zip.GZIPOutputStream;
 
 /**
  * Creates an image layer from the upper directory of an overlay. The cost is proportional to the changes, whereas
@@ -18,6 +16,9 @@ import java.util.zip.GZIPOutputStream;
  */
 public final class LayerArchive {
     private static final int BUFFER_BYTES = 128 << 10;
+
+    /** Each takes about 1 MiB, and a build compresses the layers of several stages at once. */
+    private static final int THREADS_MAX = 4;
 
     private LayerArchive() {}
 
@@ -28,7 +29,8 @@ public final class LayerArchive {
 
     /** Writes a compressed layer without closing the stream, and returns its {@link #diffId}. */
     public static String write(Path upper, OutputStream out) throws IOException {
-        try (AdaptiveGzip gzip = new AdaptiveGzip(out)) {
+        int threads = Math.min(Runtime.getRuntime().availableProcessors(), THREADS_MAX);
+        try (ParallelGzip gzip = new ParallelGzip(out, threads)) {
             String diffId = archive(upper, gzip);
             gzip.finish();
             return diffId;
@@ -48,45 +50,5 @@ public final class LayerArchive {
         };
         TreeArchive.writeLayer(upper, new BufferedOutputStream(hashed, BUFFER_BYTES));
         return Digests.format(sha256.digest());
-    }
-
-    /** A gzip stream that suspends compression for a while after incompressible data, such as archives and pictures. */
-    private static final class AdaptiveGzip extends GZIPOutputStream {
-        private static final int LEVEL = 4;
-        private static final long TRIAL_BYTES = 256 << 10;
-        private static final long PAUSE_BYTES_MIN = 4 << 20;
-        private static final long PAUSE_BYTES_MAX = 32 << 20;
-        private static final double HARDLY = 0.9;
-
-        private boolean paused;
-        private long pauseBytes;
-        private long readBefore;
-        private long writtenBefore;
-
-        AdaptiveGzip(OutputStream out) throws IOException {
-            super(out, BUFFER_BYTES);
-            def.setLevel(LEVEL);
-        }
-
-        @Override
-        public void close() {
-            def.end();
-        }
-
-        @Override
-        public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
-            super.write(bytes, offset, length);
-            long read = def.getBytesRead() - readBefore;
-            if (read >= (paused ? pauseBytes : TRIAL_BYTES)) {
-                if (!paused) {
-                    boolean shrank = def.getBytesWritten() - writtenBefore <= HARDLY * read;
-                    pauseBytes = shrank ? 0 : Math.clamp(2 * pauseBytes, PAUSE_BYTES_MIN, PAUSE_BYTES_MAX);
-                }
-                paused = !paused && pauseBytes > 0;
-                def.setLevel(paused ? Deflater.NO_COMPRESSION : LEVEL);
-                readBefore = def.getBytesRead();
-                writtenBefore = def.getBytesWritten();
-            }
-        }
     }
 }

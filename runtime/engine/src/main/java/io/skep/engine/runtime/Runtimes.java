@@ -75,8 +75,8 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
     }
 
     /**
-     * Returns a copy with crun as the default if it works on this host, because it starts a container with a third less
-     * CPU than runc.
+     * Returns a copy with crun as the default if it works on this host, because it starts a container with a quarter
+     * less CPU than runc.
      *
      * @param directory created for the probe and deleted afterwards
      * @param controlGroupParent the parent cgroup of containers

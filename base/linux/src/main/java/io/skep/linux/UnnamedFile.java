@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
  * A new file without a name ({@code O_TMPFILE}). Unless it is linked, it is gone when it is closed, or after a crash.
  */
 public final class UnnamedFile implements Closeable {
-    private static final int O_RDWR = 2;
     private static final int O_TMPFILE = 0x400000 | LinuxFiles.O_DIRECTORY;
     private static final int AT_SYMLINK_FOLLOW = 0x400;
     private static final MemorySegment LINKAT = NativeCall.function("linkat");
@@ -27,7 +26,7 @@ public final class UnnamedFile implements Closeable {
      * @throws IOException also if the file system has no unnamed files
      */
     public UnnamedFile(Path directory) throws IOException {
-        int descriptor = LinuxFiles.create(directory, O_RDWR | O_TMPFILE);
+        int descriptor = LinuxFiles.create(directory, LinuxFiles.O_WRONLY | O_TMPFILE);
         file = new OpenFile(descriptor, null);
         alias = Path.of("/proc/self/fd/" + descriptor);
         try {

@@ -3,8 +3,11 @@ package io.skep.network.service;
 import io.skep.common.Subnet;
 import io.skep.network.service.ServiceNetwork.Ingress;
 import java.net.InetAddress;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** The fixed part of the nftables table of the {@link RoutingMesh}, which fills its maps and sets. */
+/** The nftables rules of the {@link RoutingMesh}, which fills their maps and sets. */
 final class MeshRules {
     private static final String BASE = """
              map ports { type inet_proto . inet_service : verdict; }
@@ -25,19 +28,19 @@ final class MeshRules {
              # Clients that are the node of their task: it would not route the reply to its own address back here.
              set returning { type ipv4_addr . ipv4_addr; }
              chain zone {
-              type filter hook prerouting priority raw;
+              type filter hook prerouting priority raw; policy accept;
               # With route_localnet the kernel would let these reach what listens on the host's loopback only.
               iifname { "LINK", "STOCK" } ip daddr 127.0.0.0/8 drop
               iifname { "LINK", "STOCK" } ip saddr 127.0.0.0/8 drop
               iifname "LINK" ct original zone set ether saddr map @zones
              }
              chain origin {
-              type filter hook prerouting priority mangle;
+              type filter hook prerouting priority mangle; policy accept;
               iifname "LINK" ct state new ct mark set ether saddr map @hosts
               iifname "BRIDGE" ct direction reply ct original ip daddr 250.0.0.0/8 meta mark set ct mark
              }
              chain prerouting {
-              type nat hook prerouting priority -101;
+              type nat hook prerouting priority -101; policy accept;
               iifname "LINK" dnat ip addr . port to ip daddr . meta l4proto . th dport map @here
               iifname "LINK" ip daddr PROBED icmp type echo-request dnat to BALANCER
               iifname "LINK" drop
@@ -45,14 +48,14 @@ final class MeshRules {
               fib daddr type local meta l4proto . th dport vmap @ports
              }
              chain output {
-              type nat hook output priority -101;
+              type nat hook output priority -101; policy accept;
               ip daddr & PROXY_MASK vmap @proxied
               ip daddr . meta l4proto . th dport vmap @loopback
               fib daddr type local ip daddr . meta l4proto . th dport vmap @bound
               fib daddr type local meta l4proto . th dport vmap @ports
              }
              chain postrouting {
-              type nat hook postrouting priority 99;
+              type nat hook postrouting priority 99; policy accept;
               oifname "LINK" ip saddr 127.0.0.0/8 HOST
               oifname "LINK" ip saddr @own HOST
               oifname "LINK" ip saddr SUBNET masquerade
@@ -63,14 +66,16 @@ final class MeshRules {
              }
              # The host's own firewall lets these links through, so only published ports may pass here.
              chain forward {
-              type filter hook forward priority filter;
+              type filter hook forward priority filter; policy accept;
               oifname "LINK" tcp flags syn tcp option maxseg size set rt mtu
               ct status dnat accept
               iifname { "LINK", "STOCK" } drop
               oifname { "LINK", "STOCK" } drop
              }
+             # Refuses what NAT has not sent to a task.
              chain input {
-              type filter hook input priority filter;
+              type filter hook input priority filter; policy accept;
+              ct state established accept
               meta l4proto . th dport @closed meta l4proto tcp reject with tcp reset
               meta l4proto . th dport @closed reject
               ip daddr . meta l4proto . th dport @closed-bound meta l4proto tcp reject with tcp reset
@@ -82,12 +87,12 @@ final class MeshRules {
     /** See {@link IngressGateway} for the detour that these rules start and end. */
     private static final String HAIRPIN = """
              chain hairpin {
-              type filter hook prerouting priority -90;
+              type filter hook prerouting priority -90; policy accept;
               iifname "BRIDGE" ct state new ct status dnat ip daddr SUBNET ct mark set MARK
               iifname "BRIDGE" ct direction original ct mark MARK meta mark set MARK
              }
              chain hairpin-return {
-              type nat hook prerouting priority -102;
+              type nat hook prerouting priority -102; policy accept;
               iifname "STOCK" ip saddr BALANCER dnat ip prefix to ip daddr map { ALIASES : SUBNET }
              }
             """;
@@ -114,5 +119,23 @@ final class MeshRules {
                 .replace("MARK", "0x" + Integer.toHexString(RoutingMesh.HAIRPIN_MARK))
                 .replace("HOST", host)
                 .replace("BRIDGE", ingress.bridge());
+    }
+
+    /**
+     * Returns the rules that balance new connections, with the same fallback as in {@link VipRules}.
+     *
+     * @param targets such as {@code 250.0.0.5 . 8080}
+     */
+    static List<String> roundRobin(String protocol, List<String> targets) {
+        String dnat = "meta l4proto " + protocol + " dnat ";
+        String fallback = dnat + "to " + targets.getFirst().replace(" . ", ":");
+        if (targets.size() == 1) {
+            return List.of(fallback);
+        }
+        String choices = IntStream.range(0, targets.size())
+                .mapToObj(index -> index + " : " + targets.get(index))
+                .collect(Collectors.joining(", "));
+        return List.of(
+                dnat + "ip addr . port to numgen inc mod " + targets.size() + " map { " + choices + " }", fallback);
     }
 }

@@ -4,22 +4,33 @@ import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * An nftables table that is updated incrementally, in one atomic transaction for each change. The first update replaces
- * any table that an earlier engine left.
+ * An nftables table that is updated incrementally, in one atomic transaction for each change. The first update rewrites
+ * any table that an earlier daemon left.
  *
  * <p>Not thread-safe.
  */
 final class NftablesTable {
+    private static final Logger LOG = LoggerFactory.getLogger(NftablesTable.class);
+    private static final Pattern PART = Pattern.compile("^\\s*((?:chain|map|set) \\S+) \\{", Pattern.MULTILINE);
+
     /**
      * The variable part of a table.
      *
-     * @param chains the only rule of each chain
+     * @param chains the rules of each chain
      * @param maps the elements of each map; set elements have an empty value
      */
-    record Content(Map<String, String> chains, Map<String, Map<String, String>> maps) {
+    record Content(Map<String, List<String>> chains, Map<String, Map<String, String>> maps) {
         Content() {
             this(new HashMap<>(), new HashMap<>());
         }
@@ -36,8 +47,12 @@ final class NftablesTable {
     private final NetworkNamespace namespace;
     private final String name;
     private final String base;
-    private Content known = new Content();
-    private boolean there;
+
+    /** What the kernel has; null if that is unknown. */
+    private @Nullable Content applied;
+
+    /** Whether the kernel may have an earlier daemon's table, with traffic passing through it. */
+    private boolean inherited = true;
 
     /**
      * @param name with its family, such as {@code ip skep_mesh}
@@ -50,31 +65,80 @@ final class NftablesTable {
     }
 
     void apply(Content wanted) throws IOException {
-        StringBuilder text = new StringBuilder();
-        if (!there) {
-            known = new Content();
-            text.append("table ")
-                    .append(name)
-                    .append('\n')
-                    .append("delete table ")
-                    .append(name)
-                    .append('\n');
-            text.append("table ").append(name).append(" {\n").append(base).append("}\n");
+        Content before = applied;
+        boolean adopts = inherited;
+        // A failed transaction leaves the kernel unchanged, and the next update recreates the table.
+        invalidate();
+        if (before != null) {
+            run(namespace, changes(before, wanted));
+        } else if (!adopts || !tryRewrite(wanted)) {
+            write(namespace, wanted);
         }
-        String before = text.toString();
-        wanted.chains().forEach((chain, rule) -> {
+        applied = wanted;
+    }
+
+    /** Recreates the table in any namespace. */
+    void write(NetworkNamespace where, Content wanted) throws IOException {
+        run(where, deletion() + definition(wanted));
+    }
+
+    /**
+     * Rewrites an earlier daemon's table in place. If it were recreated, a packet that is passing the old rules would
+     * find their maps empty. Returns false if there is no table, or if a definition in it conflicts with this one.
+     */
+    private boolean tryRewrite(Content wanted) {
+        try {
+            Set<String> kept = parts(base);
+            wanted.chains().keySet().forEach(chain -> kept.add("chain " + chain));
+            StringBuilder flushes = new StringBuilder();
+            StringBuilder deletions = new StringBuilder();
+            for (String part : parts(NamespaceCommands.run(namespace, "", "nft", "--terse", "list", "table " + name))) {
+                String object = part.replace(" ", " " + name + " ") + "\n";
+                flushes.append("flush ").append(object);
+                if (!kept.contains(part)) {
+                    deletions.append("delete ").append(object);
+                }
+            }
+            run(namespace, flushes.toString() + deletions + definition(wanted));
+            return true;
+        } catch (IOException e) {
+            LOG.debug("creating nftables table {} from scratch: {}", name, e.getMessage());
+            return false;
+        }
+    }
+
+    /** Returns the chains, maps and sets in a table's text, such as {@code map ports}, in the order of the text. */
+    private static Set<String> parts(String table) {
+        return PART.matcher(table)
+                .results()
+                .map(each -> each.group(1))
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** Declares the table first, so that the deletion succeeds even if it did not exist. */
+    private String deletion() {
+        return "table " + name + "\ndelete table " + name + "\n";
+    }
+
+    private String definition(Content wanted) {
+        return "table " + name + " {\n" + base + "}\n" + changes(new Content(), wanted);
+    }
+
+    private String changes(Content known, Content wanted) {
+        StringBuilder text = new StringBuilder();
+        wanted.chains().forEach((chain, rules) -> {
             if (!known.chains().containsKey(chain)) {
                 line(text, "add chain ", chain, "");
             }
         });
         differing(known, wanted, (map, key, value) -> line(text, "delete element ", map, " { " + key + " }"));
-        wanted.chains().forEach((chain, rule) -> {
-            String old = known.chains().get(chain);
-            if (!rule.equals(old)) {
+        wanted.chains().forEach((chain, rules) -> {
+            List<String> old = known.chains().get(chain);
+            if (!rules.equals(old)) {
                 if (old != null) {
                     line(text, "flush chain ", chain, "");
                 }
-                line(text, "add rule ", chain, " " + rule);
+                rules.forEach(rule -> line(text, "add rule ", chain, " " + rule));
             }
         });
         differing(wanted, known, (map, key, value) -> {
@@ -83,14 +147,13 @@ final class NftablesTable {
         known.chains().keySet().stream()
                 .filter(chain -> !wanted.chains().containsKey(chain))
                 .forEach(chain -> line(text, "delete chain ", chain, ""));
-        if (there && text.length() == before.length()) {
-            return;
+        return text.toString();
+    }
+
+    private static void run(NetworkNamespace namespace, String transaction) throws IOException {
+        if (!transaction.isEmpty()) {
+            var _ = NamespaceCommands.run(namespace, transaction, "nft", "-f", "-");
         }
-        // A failed transaction leaves the kernel unchanged, and the next update rewrites the whole table.
-        there = false;
-        var _ = NamespaceCommands.run(namespace, text.toString(), "nft", "-f", "-");
-        there = true;
-        known = wanted;
     }
 
     /** Visits each element of one that the other lacks or has with another value. */
@@ -107,13 +170,14 @@ final class NftablesTable {
         text.append(command).append(name).append(' ').append(what).append(rest).append('\n');
     }
 
-    /** Makes the next {@link #apply} write the whole table. */
+    /** Makes the next {@link #apply} recreate the table. */
     void invalidate() {
-        there = false;
+        applied = null;
+        inherited = false;
     }
 
     void remove() throws IOException {
-        there = false;
-        var _ = NamespaceCommands.run(namespace, "table " + name + "\ndelete table " + name + "\n", "nft", "-f", "-");
+        invalidate();
+        run(namespace, deletion());
     }
 }

@@ -33,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,9 +105,6 @@ final class RoutingMesh {
         final NftablesTable rules;
         final @Nullable IngressGateway stock;
 
-        /** The subnet of the gateway bridge. */
-        final Subnet subnet;
-
         HostVxlanLink tunnel;
 
         /** The state that was last applied to the kernel. */
@@ -117,14 +113,8 @@ final class RoutingMesh {
         /** Whether the kernel may lack anything, as after a start or a repair. */
         boolean unknown = true;
 
-        IngressState(
-                Ingress ingress,
-                Subnet subnet,
-                HostVxlanLink tunnel,
-                NftablesTable rules,
-                @Nullable IngressGateway stock) {
+        IngressState(Ingress ingress, HostVxlanLink tunnel, NftablesTable rules, @Nullable IngressGateway stock) {
             this.ingress = ingress;
-            this.subnet = subnet;
             this.tunnel = tunnel;
             this.rules = rules;
             this.stock = stock;
@@ -224,7 +214,7 @@ final class RoutingMesh {
                 stock.connect();
             }
             NftablesTable rules = new NftablesTable(host, "ip " + TABLE, MeshRules.text(ingress, subnet));
-            joined = new IngressState(ingress, subnet, openTunnel(ingress), rules, stock);
+            joined = new IngressState(ingress, openTunnel(ingress), rules, stock);
             if (before != null) {
                 before.tunnel.close();
             }
@@ -513,12 +503,7 @@ final class RoutingMesh {
         if (state.unknown) {
             differences.add(WHERE, "the last routing mesh update failed", NetworkDiff.RESTART_ENGINE);
         }
-        comparison.compare(
-                WHERE,
-                host,
-                "ip " + TABLE,
-                draft -> new NftablesTable(draft, "ip " + TABLE, MeshRules.text(state.ingress, state.subnet))
-                        .apply(wanted.rules()));
+        comparison.compare(WHERE, host, "ip " + TABLE, draft -> state.rules.write(draft, wanted.rules()));
         if (differences
                 .inventory(host)
                 .compareLink(differences, WHERE, LINK, addresses(state.ingress), NetworkDiff.RESTART_ENGINE)) {
@@ -609,12 +594,15 @@ final class RoutingMesh {
         NftablesTable.Content rules = wanted.rules();
         boolean everywhere = address.isAnyLocalAddress();
         String key = (everywhere ? "" : Subnet.text(address) + " . ") + port.protocol() + " . " + port.number();
-        if (targets.isEmpty()) {
+        // A TCP connection that misses NAT, as when the first task is added, would hang on the reserved socket.
+        if (targets.isEmpty() || port.protocol().equals("tcp")) {
             rules.element(everywhere ? "closed" : "closed-bound", key, "");
+        }
+        if (targets.isEmpty()) {
             return;
         }
         String chain = port.protocol() + "-" + port.number() + (everywhere ? "" : "-" + Subnet.text(address));
-        rules.chains().put(chain, roundRobin(port.protocol(), targets));
+        rules.chains().put(chain, MeshRules.roundRobin(port.protocol(), targets));
         if (everywhere) {
             rules.element("ports", key, "goto " + chain);
         } else if (address.isLoopbackAddress()) {
@@ -648,10 +636,9 @@ final class RoutingMesh {
                             targets.addAll(route(new Port("tcp", number, number), number, open, hasGateway, wanted));
                         }));
         String address = Subnet.text(backend.address());
-        if (targets.isEmpty()) {
-            wanted.rules().element("closed-proxied", address, "");
-        } else {
-            wanted.rules().chains().put("proxy-" + address, roundRobin("tcp", targets));
+        wanted.rules().element("closed-proxied", address, "");
+        if (!targets.isEmpty()) {
+            wanted.rules().chains().put("proxy-" + address, MeshRules.roundRobin("tcp", targets));
             wanted.rules().element("proxied", address, "goto proxy-" + address);
         }
     }
@@ -664,14 +651,6 @@ final class RoutingMesh {
                 .or(() -> ports.stream()
                         .filter(port -> port.protocol().equals("tcp") && port.target() == target)
                         .findFirst());
-    }
-
-    private static String roundRobin(String protocol, List<String> targets) {
-        String choices = IntStream.range(0, targets.size())
-                .mapToObj(index -> index + " : " + targets.get(index))
-                .collect(Collectors.joining(", "));
-        return "meta l4proto " + protocol + " dnat ip addr . port to numgen inc mod " + targets.size() + " map { "
-                + choices + " }";
     }
 
     /**

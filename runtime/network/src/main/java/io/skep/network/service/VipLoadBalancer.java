@@ -239,16 +239,15 @@ final class VipLoadBalancer {
                 List<InetAddress> enabled = enabled(now);
                 if (before == null || !enabled(before).equals(enabled)) {
                     // Each container starts its round robin at a different backend.
-                    Collections.rotate(enabled, turn.getAndIncrement());
-                    rules.put(service.address(), enabled, before != null);
+                    rules.put(service.address(), enabled, turn.getAndIncrement(), before != null);
                 }
                 if (before != null) {
                     // A task that never got a SYN does not wait for its retransmission, which would be refused.
                     enabled(before).stream()
                             .filter(task -> !enabled.contains(task))
                             .forEach(task -> gone.add(new Filter(service.address(), task, true)));
-                } else if (!first) {
-                    // Flows that began while the address had no rule would stay untranslated.
+                } else {
+                    // Flows that began without a rule, or while the table was replaced, would stay untranslated.
                     gone.add(new Filter(service.address(), service.address()));
                 }
             } else if (before != null) {
@@ -315,7 +314,7 @@ final class VipLoadBalancer {
                     rules.deleteTable();
                 }
                 for (Service service : known) {
-                    rules.put(service.address(), enabled(services.getOrDefault(service, List.of())), false);
+                    rules.put(service.address(), enabled(services.getOrDefault(service, List.of())), 0, false);
                 }
                 comparison.compare(
                         "virtual IPs in " + comparison.differences().container(container.getKey()),

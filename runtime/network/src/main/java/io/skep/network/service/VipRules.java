@@ -20,12 +20,15 @@ import org.jspecify.annotations.Nullable;
  * table ip skep_services {
  *   map services { 10.0.1.5 : goto s10.0.1.5 }
  *   chain output { type nat hook output priority -100; ct direction original ip daddr vmap @services }
- *   chain s10.0.1.5 { dnat to numgen inc mod 2 map { 0 : 10.0.1.6, 1 : 10.0.1.7 } }
+ *   chain s10.0.1.5 { dnat to numgen inc mod 2 map { 0 : 10.0.1.6, 1 : 10.0.1.7 }; dnat to 10.0.1.6 }
  * }
  * }</pre>
  *
- * <p>Updating a service replaces the only rule of its chain. NAT rules see only the first packet of a connection, so
+ * <p>Updating a service replaces the rules of its chain. NAT rules see only the first packet of a connection, so
  * established connections keep their task.
+ *
+ * <p>The last rule is a fallback without a map. A packet that is passing the old rules during an update finds their map
+ * already empty, and its connection would stay untranslated.
  *
  * <p>All tasks with published ports share the ingress network, regardless of their stack. That interface therefore
  * allows only ICMP and inbound connections to the targets of published ports.
@@ -220,13 +223,7 @@ final class VipRules {
                 equal((byte) protocol(port.protocol()));
                 payload(TRANSPORT_HEADER, DESTINATION_PORT, 2);
                 equal((byte) (port.published() >> 8), (byte) port.published());
-                expression(
-                        "immediate",
-                        () -> request.bigEndian(1, REGISTER)
-                                .nest(
-                                        2,
-                                        () -> request.attribute(
-                                                1, new byte[] {(byte) (port.target() >> 8), (byte) port.target()})));
+                immediate((byte) (port.target() >> 8), (byte) port.target());
                 expression("redir", () -> request.bigEndian(1, REGISTER));
             });
         }
@@ -244,9 +241,10 @@ final class VipRules {
     /**
      * Balances a virtual IP across these backends, round robin.
      *
+     * @param turn selects the backend that gets the first connection
      * @param known whether it already has a chain
      */
-    VipRules put(InetAddress service, List<InetAddress> backends, boolean known) {
+    VipRules put(InetAddress service, List<InetAddress> backends, int turn, boolean known) {
         String chain = chain(service);
         if (known) {
             message(DELETE_RULES, 0).attribute(1, TABLE).attribute(2, chain);
@@ -279,6 +277,17 @@ final class VipRules {
                             () -> request.bigEndian(1, 0).attribute(2, new byte[] {(byte) family.portUnreachable})));
             return this;
         }
+        if (backends.size() > 1) {
+            roundRobin(chain, backends, turn);
+        }
+        rule(chain, () -> {
+            immediate(backends.getFirst().getAddress());
+            dnat();
+        });
+        return this;
+    }
+
+    private void roundRobin(String chain, List<InetAddress> backends, int turn) {
         int map = ++maps;
         message(NEW_SET, Netlink.CREATE)
                 .attribute(1, TABLE)
@@ -297,7 +306,8 @@ final class VipRules {
                 .nest(3, () -> {
                     for (int i = 0; i < backends.size(); i++) {
                         byte[] place = NetlinkMessage.nativeInt(i);
-                        byte[] address = backends.get(i).getAddress();
+                        byte[] address = backends.get(Math.floorMod(i + turn, backends.size()))
+                                .getAddress();
                         request.nest(1, () -> {
                             value(1, place);
                             value(2, address);
@@ -312,11 +322,8 @@ final class VipRules {
                             .bigEndian(3, 0)
                             .bigEndian(4, 0));
             lookup(ANY_MAP, map, REGISTER);
-            expression(
-                    "nat",
-                    () -> request.bigEndian(1, 1).bigEndian(2, family.number).bigEndian(3, REGISTER));
+            dnat();
         });
-        return this;
     }
 
     VipRules remove(InetAddress service) {
@@ -390,6 +397,15 @@ final class VipRules {
                 () -> request.bigEndian(1, REGISTER)
                         .bigEndian(2, NOT_EQUAL)
                         .nest(3, () -> request.attribute(1, value)));
+    }
+
+    private void immediate(byte... value) {
+        expression("immediate", () -> request.bigEndian(1, REGISTER).nest(2, () -> request.attribute(1, value)));
+    }
+
+    private void dnat() {
+        expression(
+                "nat", () -> request.bigEndian(1, 1).bigEndian(2, family.number).bigEndian(3, REGISTER));
     }
 
     private void meta(int key) {

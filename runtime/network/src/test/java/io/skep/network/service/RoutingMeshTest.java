@@ -389,9 +389,7 @@ final class RoutingMeshTest {
             // The kernel state keeps working after the engine stops, and the next engine adopts it.
             a.close();
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a");
-            a = mesh("a");
-            a.publish("s1", "web", Map.of(PORTS, List.of(at(2, true))));
-            join(a, 1);
+            restartA(at(2, true));
             assertThat(connection.exchange("again")).isEqualTo("again");
             assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-b");
             // Once the task is removed, its TCP connections fail and UDP flows move to another task.
@@ -399,6 +397,81 @@ final class RoutingMeshTest {
             assertThatThrownBy(() -> connection.exchange("gone")).isInstanceOf(IOException.class);
             assertThat(TestNamespaces.request(socket, "10.0.0.1", 8080)).startsWith("task-a");
         }
+    }
+
+    @Test
+    void noPacketMissesNatWhileTasksChange() throws Exception {
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        try (NatProbe probe = new NatProbe(machines, "client", "a", "10.0.0.1", 8080)) {
+            for (int i = 0; i < 60; i++) {
+                a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true), at(2, true), at(3 + i % 2, true))));
+            }
+            probe.assertAllTranslated();
+        }
+    }
+
+    private void restartA(Task... tasks) throws IOException {
+        a.close();
+        a = mesh("a");
+        a.publish("s1", "web", Map.of(PORTS, List.of(tasks)));
+        join(a, 1);
+    }
+
+    @Test
+    void noPacketMissesNatWhileTheDaemonRestarts() throws Exception {
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        try (NatProbe probe = new NatProbe(machines, "client", "a", "10.0.0.1", 8080)) {
+            for (int i = 0; i < 30; i++) {
+                restartA(here(1, true), at(2, true));
+            }
+            probe.assertAllTranslated();
+        }
+    }
+
+    @Test
+    void aRestartLeavesNothingOfTheEarlierTable() throws IOException {
+        a.publish("s2", "gone", Map.of(List.of(new Port("tcp", 9090, 80)), List.of(at(2, true))));
+        machines.nft("a", """
+                table ip skep_mesh {
+                 set retired { type inet_service; elements = { 8080 }; }
+                 chain retired { type filter hook prerouting priority 0; tcp dport @retired drop; }
+                 chain forward { type filter hook forward priority filter; policy drop; }
+                }
+                """);
+        String header = tableHeader();
+        restartA(here(1, true));
+        assertThat(tableHeader()).isEqualTo(header);
+        assertThat(differences()).isEmpty();
+        assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a ");
+    }
+
+    /** Returns the line with the table's handle, which changes if the table is recreated. */
+    private String tableHeader() throws IOException {
+        return machines.run("a", "nft --handle list table ip skep_mesh")
+                .lines()
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void aRestartReplacesATableWithOtherDefinitions() throws IOException {
+        machines.nft("a", """
+                delete table ip skep_mesh
+                table ip skep_mesh {
+                 map ports { type inet_service : verdict; }
+                 chain origin { type filter hook input priority 0; }
+                }
+                """);
+        restartA(here(1, true));
+        assertThat(differences()).isEmpty();
+        assertThat(machines.request("client", "10.0.0.1", 8080)).startsWith("task-a ");
+    }
+
+    @Test
+    void aConnectionThatMissesNatIsRefusedInsteadOfHanging() throws IOException {
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        machines.run("a", "nft flush map ip skep_mesh ports");
+        assertRefused("client", "10.0.0.1");
     }
 
     @Test

@@ -218,6 +218,31 @@ final class VipLoadBalancerTest {
     }
 
     @Test
+    void aFlowThatMissedNatDuringARestartReachesATask() throws IOException {
+        addresses.put("net", InetAddress.ofLiteral("10.9.0.101"), List.of(task(2, true)));
+        attach("client");
+        try (DatagramSocket socket = machines.datagrams("client")) {
+            TestNamespaces.send(socket, SERVICE, 80);
+            VipLoadBalancer next = new VipLoadBalancer(false, Runnable::run);
+            next.put("net", InetAddress.ofLiteral(SERVICE), List.of(task(1, true)));
+            next.attach("client", new Attachment(machines.get("client"), Set.of("net"), null, List.of()));
+            assertThat(TestNamespaces.request(socket, SERVICE, 80)).isEqualTo("task1 10.9.0.2");
+        }
+    }
+
+    @Test
+    void noPacketMissesNatWhileTasksChange() throws Exception {
+        tasks(task(1, true));
+        attach("client");
+        try (NatProbe probe = new NatProbe(machines, "client", "client", SERVICE, 80)) {
+            for (int i = 0; i < 200; i++) {
+                tasks(task(1, true), task(2 + i % 2, true));
+            }
+            probe.assertAllTranslated();
+        }
+    }
+
+    @Test
     void aLostSynIsNotRetransmittedToATaskThatStops() throws Exception {
         tasks(task(1, true));
         attach("client");

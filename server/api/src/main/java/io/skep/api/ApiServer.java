@@ -39,6 +39,7 @@ import io.skep.api.backend.EngineInfo;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.HostPlatform;
 import io.skep.api.distribution.RegistryListener;
+import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.common.ApiVersion;
 import io.skep.common.Timings;
@@ -99,7 +100,7 @@ public final class ApiServer implements AutoCloseable {
     private AutoCloseable watch = () -> {};
 
     private final ScopedSockets scoped;
-    private final RegistryListener registryListener = new RegistryListener(this::listenForRegistry);
+    private final RegistryListener registryListener;
     private final @Nullable RegistryReplicator registryReplicator;
 
     private final boolean epoll = Epoll.isAvailable();
@@ -126,13 +127,14 @@ public final class ApiServer implements AutoCloseable {
     public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers, AuditLog.Forwarder auditCopy) {
         this.node = node;
         this.engineEvents = containers == null ? () -> {} : containers.events().listen(events::add);
-        this.scoped = new ScopedSockets(engine.dataRoot().resolve("sockets"), this::listenFor);
+        this.scoped = new ScopedSockets(engine.dataRoot().resolve("sockets"), node::access, this::listenFor);
+        this.registryListener = new RegistryListener(this::registrySettings, this::listenForRegistry);
         this.authenticator = new RequestAuthenticator(
                 node,
                 new AuditLog(engine.auditFile(), auditCopy),
-                Routes.of(engine, node, events, containers),
+                updatingListeners(Routes.of(engine, node, events, containers)),
                 Routes.registry(node, containers),
-                caller -> Routes.of(engine, node, events, containers, caller));
+                caller -> updatingListeners(Routes.of(engine, node, events, containers, caller)));
         this.registryReplicator = containers == null
                 ? null
                 : new RegistryReplicator(new EngineProvider(containers)::registry, node.registryPeers());
@@ -148,6 +150,13 @@ public final class ApiServer implements AutoCloseable {
         IoHandlerFactory transport = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("api-io", true), transport);
         var _ = group.scheduleWithFixedDelay(this::followCluster, 0, FOLLOW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** A client's next command may connect to the port or socket that its request has just enabled. */
+    private Router updatingListeners(Router router) {
+        router.after("POST", "/skep/registry", registryListener::update);
+        router.after("POST", "/skep/access", scoped::update);
+        return router;
     }
 
     /** Loads Netty's native transport in the background, because that is a large part of the startup time. */
@@ -223,10 +232,8 @@ public final class ApiServer implements AutoCloseable {
         try {
             ClusterAccess cluster = node.cluster();
             events.follow(cluster);
-            watchAccessRules(cluster);
-            closeStaleConnections();
-            scoped.reconcile(node.access());
-            registryListener.reconcile(registry(cluster));
+            watchSettings(cluster);
+            applySettings();
             if (registryReplicator != null) {
                 registryReplicator.reconcile(cluster);
             }
@@ -235,7 +242,14 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    private Registry registry(@Nullable ClusterAccess cluster) {
+    private void applySettings() {
+        closeStaleConnections();
+        scoped.reconcile();
+        registryListener.reconcile();
+    }
+
+    private Registry registrySettings() {
+        ClusterAccess cluster = node.cluster();
         if (cluster != null) {
             return RegistryTable.settings(cluster.localState());
         }
@@ -243,15 +257,15 @@ public final class ApiServer implements AutoCloseable {
         return remote == null ? Registry.getDefaultInstance() : remote.settings();
     }
 
-    /** Managers apply rule changes to open connections immediately; other nodes poll every second. */
-    private void watchAccessRules(@Nullable ClusterAccess cluster) {
+    /** Managers apply changed settings to connections and listeners immediately; other nodes poll every second. */
+    private void watchSettings(@Nullable ClusterAccess cluster) {
         if (Objects.equals(watched, cluster)) {
             return;
         }
         try {
             watch.close();
         } catch (Exception e) {
-            LOG.warn("api: failed to close the access rule watch", e);
+            LOG.warn("api: failed to close the watch of the cluster settings", e);
         }
         watched = cluster;
         watch = cluster == null
@@ -260,7 +274,7 @@ public final class ApiServer implements AutoCloseable {
                     if (commit.reset()
                             || !Objects.equals(
                                     commit.before().cluster(), commit.after().cluster())) {
-                        group.execute(this::closeStaleConnections);
+                        group.execute(this::applySettings);
                     }
                 });
     }
@@ -470,7 +484,7 @@ public final class ApiServer implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("api: failed to unsubscribe from engine events", e);
         }
-        watchAccessRules(null);
+        watchSettings(null);
         events.close();
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,9 +24,10 @@ final class ScopedSockets {
     private static final Logger LOG = LoggerFactory.getLogger(ScopedSockets.class);
 
     private final Path directory;
+    private final Supplier<Access> access;
     private final Opener opener;
     private final Map<String, Channel> open = new HashMap<>();
-    private volatile Set<String> wanted = Set.of();
+    private volatile Set<String> applied = Set.of();
 
     /** Opens a listener on a scoped socket. */
     @FunctionalInterface
@@ -33,25 +35,30 @@ final class ScopedSockets {
         Channel listen(ListenAddress.Scoped address) throws IOException;
     }
 
-    ScopedSockets(Path directory, Opener opener) {
+    ScopedSockets(Path directory, Supplier<Access> access, Opener opener) {
         this.directory = directory;
+        this.access = access;
         this.opener = opener;
     }
 
-    /** Opens and closes sockets to match the rules. Does not block, because it is called often. */
-    void reconcile(Access access) {
-        Set<String> subjects = access.getRulesList().stream()
-                .map(AccessRule::getSubject)
-                .filter(subject -> subject.startsWith(CallerPermissions.SOCKET))
-                .collect(Collectors.toSet());
-        if (!subjects.equals(wanted)) {
-            wanted = subjects;
-            Thread.ofVirtual().name("api-sockets").start(this::change);
+    /** Starts an {@link #update} if the rules have other sockets now. Does not block, because it is called often. */
+    void reconcile() {
+        if (!subjects().equals(applied)) {
+            Thread.ofVirtual().name("api-sockets").start(this::update);
         }
     }
 
-    private synchronized void change() {
-        Set<String> now = wanted;
+    private Set<String> subjects() {
+        return access.get().getRulesList().stream()
+                .map(AccessRule::getSubject)
+                .filter(subject -> subject.startsWith(CallerPermissions.SOCKET))
+                .collect(Collectors.toSet());
+    }
+
+    /** Opens and closes sockets to match the current rules. The new ones are listening on return. */
+    synchronized void update() {
+        Set<String> now = subjects();
+        applied = now;
         open.entrySet().removeIf(socket -> {
             if (now.contains(socket.getKey())) {
                 return false;

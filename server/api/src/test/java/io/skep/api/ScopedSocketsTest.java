@@ -16,6 +16,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,15 +60,18 @@ class ScopedSocketsTest {
         EmbeddedChannel channel = new EmbeddedChannel();
         CountDownLatch closed = new CountDownLatch(1);
         channel.closeFuture().addListener(_ -> closed.countDown());
-        ScopedSockets sockets = new ScopedSockets(directory, address -> {
+        AtomicReference<Access> access =
+                new AtomicReference<>(Access.newBuilder().addRules(RULE).build());
+        ScopedSockets sockets = new ScopedSockets(directory, access::get, address -> {
             opened.add(address);
             return channel;
         });
 
-        sockets.reconcile(Access.newBuilder().addRules(RULE).build());
+        sockets.reconcile();
         assertThat(opened.poll(20, TimeUnit.SECONDS))
                 .isEqualTo(new ListenAddress.Scoped(directory.resolve("traefik/docker.sock"), "socket:traefik"));
-        sockets.reconcile(Access.getDefaultInstance());
+        access.set(Access.getDefaultInstance());
+        sockets.reconcile();
         assertThat(closed.await(20, TimeUnit.SECONDS)).isTrue();
     }
 }

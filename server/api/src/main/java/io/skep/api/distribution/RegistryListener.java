@@ -3,6 +3,7 @@ package io.skep.api.distribution;
 import io.netty.channel.Channel;
 import io.skep.wire.Registry;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,9 +14,9 @@ import org.slf4j.LoggerFactory;
 public final class RegistryListener {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryListener.class);
 
+    private final Supplier<Registry> settings;
     private final Opener opener;
-    private volatile int wanted;
-    private int open;
+    private volatile int open;
     private String loggedFailure = "";
     private Runnable closer = () -> {};
 
@@ -25,21 +26,26 @@ public final class RegistryListener {
         Channel listen(int port) throws IOException;
     }
 
-    public RegistryListener(Opener opener) {
+    public RegistryListener(Supplier<Registry> settings, Opener opener) {
+        this.settings = settings;
         this.opener = opener;
     }
 
-    /** Applies the cluster's registry settings. Does not block, because it is called often. */
-    public void reconcile(Registry registry) {
-        int port = registry.getEnabled() ? registry.getPort() : 0;
-        if (port != wanted) {
-            wanted = port;
-            Thread.ofVirtual().name("registry-port").start(this::change);
+    /** Starts an {@link #update} if one is due, also after a failed one. Does not block, because it is called often. */
+    public void reconcile() {
+        if (wantedPort() != open) {
+            Thread.ofVirtual().name("registry-port").start(this::update);
         }
     }
 
-    private synchronized void change() {
-        int port = wanted;
+    private int wantedPort() {
+        Registry registry = settings.get();
+        return registry.getEnabled() ? registry.getPort() : 0;
+    }
+
+    /** Opens, moves or closes the listener to match the current settings, and waits for that. */
+    public synchronized void update() {
+        int port = wantedPort();
         if (port == open) {
             return;
         }
@@ -64,8 +70,6 @@ public final class RegistryListener {
                                 + " run \"skep registry up --port PORT\"",
                         failure);
             }
-            // The next reconcile retries.
-            wanted = 0;
         }
     }
 }

@@ -103,6 +103,25 @@ public final class Router {
                         input));
     }
 
+    /**
+     * Runs an action after each request that an existing endpoint has handled without an error, before the response.
+     */
+    public void after(String method, String pattern, Runnable action) {
+        List<Route> routes = routesByFirstSegment.getOrDefault(firstSegment(pattern), List.of());
+        Route route = routes.stream()
+                .filter(each -> each.name.equals(method + " " + pattern))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("there is no route " + method + " " + pattern));
+        Endpoint extended = call -> {
+            Reply reply = route.endpoint.handle(call);
+            action.run();
+            return reply;
+        };
+        routes.set(
+                routes.indexOf(route),
+                new Route(route.name, method, route.pattern, route.names, extended, route.input));
+    }
+
     /** Returns all endpoints, each as its method and pattern. */
     public List<String> routes() {
         return routesByFirstSegment.values().stream()

@@ -17,7 +17,8 @@ class RegistryListenerTest {
     @Test
     void aPortInUseIsRetriedButLoggedOnce() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
-        RegistryListener listener = new RegistryListener(_ -> {
+        Registry settings = Registry.newBuilder().setEnabled(true).setPort(5000).build();
+        RegistryListener listener = new RegistryListener(() -> settings, _ -> {
             if (attempts.incrementAndGet() <= FAILURES) {
                 throw new IOException("address already in use");
             }
@@ -25,8 +26,7 @@ class RegistryListenerTest {
         });
         try (LogCapture log = new LogCapture()) {
             while (attempts.get() <= FAILURES) {
-                listener.reconcile(
-                        Registry.newBuilder().setEnabled(true).setPort(5000).build());
+                listener.reconcile();
                 Thread.onSpinWait();
             }
 

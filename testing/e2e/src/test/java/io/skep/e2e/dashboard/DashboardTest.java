@@ -455,7 +455,6 @@ class DashboardTest {
     void viewerSeesWhyButtonsAreDisabled() throws IOException {
         post("/skep/access", "{'Grant': {'Subject': 'socket:wall', 'Role': 'viewer'}}");
         Path socket = manager.directory().resolve("data/sockets/wall/docker.sock");
-        Await.until("the scoped socket exists", LabSwarm.SOON, () -> Files.exists(socket), manager::diagnostics);
         browser.open(Objects.requireNonNull(
                 startDashboard("unix://" + socket).inputReader().readLine()));
         browser.awaitText("(viewer)");

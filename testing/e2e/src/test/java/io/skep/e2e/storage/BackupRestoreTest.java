@@ -112,11 +112,7 @@ class BackupRestoreTest {
                 first, "src=shop_data,volume-label=io.skep.volume=pinned", "--constraint=node.labels.database!=no");
         awaitServedThrough(first);
         database.awaitWrite(first);
-        Await.until(
-                "the image is pushed",
-                LabSwarm.SOON,
-                () -> first.docker("push", IMAGE).status() == 0,
-                () -> "");
+        first.docker("push", IMAGE).expect();
         first.skep("stack", "deploy", "-c", compose.toString(), "site").expect();
     }
 

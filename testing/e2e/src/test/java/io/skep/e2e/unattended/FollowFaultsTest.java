@@ -59,7 +59,6 @@ class FollowFaultsTest {
         manager.skep("access", "socket", "ci", "--role=operator", "--stack=shop")
                 .expect();
         Path socket = manager.directory().resolve("data/sockets/ci/docker.sock");
-        Await.untilEquals("the scoped socket", SOON, true, () -> Files.exists(socket));
         Files.writeString(served.resolve("env"), "\uFEFFGREETING=confidential\r\n");
         push("one-$GREETING", "");
         List<String> follow = List.of(

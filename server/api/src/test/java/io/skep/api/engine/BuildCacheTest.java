@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.DockerCli;
 import io.skep.api.EngineFixture;
+import io.skep.api.PlainRegistry;
 import io.skep.api.SocketApi;
 import io.skep.engine.workspace.BuildWorkspace.CacheRecord;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 class BuildCacheTest {
     private EngineFixture served;
     private DockerCli docker;
-    private Process registry;
+    private PlainRegistry registry;
     private String address;
     private Path context;
 
@@ -47,18 +45,8 @@ class BuildCacheTest {
         docker = new DockerCli(
                 DockerCli.programs().findFirst().orElseThrow(),
                 Map.of("DOCKER_HOST", "unix://" + served.socket(), "DOCKER_CONFIG", config.toString()));
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "localhost:" + free.getLocalPort();
-        }
-        Path settings = served.directory.resolve("registry.yml");
-        Files.writeString(
-                settings,
-                "version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: \"%s\"}\n"
-                        .formatted(served.directory.resolve("registry"), address));
-        registry = new ProcessBuilder("docker-registry", "serve", settings.toString())
-                .redirectErrorStream(true)
-                .redirectOutput(served.directory.resolve("registry.log").toFile())
-                .start();
+        registry = new PlainRegistry(served.directory);
+        address = registry.address();
         context = Files.createDirectories(served.directory.resolve("context"));
     }
 
@@ -77,8 +65,7 @@ class BuildCacheTest {
 
     @AfterAll
     void stop() throws Exception {
-        registry.destroy();
-        registry.waitFor(10, TimeUnit.SECONDS);
+        registry.close();
         served.close();
     }
 

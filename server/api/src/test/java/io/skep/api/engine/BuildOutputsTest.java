@@ -5,16 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.DockerCli;
 import io.skep.api.EngineFixture;
+import io.skep.api.PlainRegistry;
 import io.skep.api.SocketApi;
 import io.skep.common.Digests;
 import io.skep.common.MediaTypes;
 import io.skep.image.Compression;
 import io.skep.image.oci.OciJson;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 class BuildOutputsTest {
     private EngineFixture served;
     private DockerCli docker;
-    private Process registry;
+    private PlainRegistry registry;
     private int port;
     private Path context;
     private Path out;
@@ -55,19 +53,8 @@ class BuildOutputsTest {
         docker = new DockerCli(
                 DockerCli.programs().findFirst().orElseThrow(),
                 Map.of("DOCKER_HOST", "unix://" + served.socket(), "DOCKER_CONFIG", config.toString()));
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
-        Path settings = Files.writeString(
-                served.directory.resolve("registry.yml"),
-                "version: 0.1\nlog: {accesslog: {disabled: true}}\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: \"127.0.0.1:%d\"}\n"
-                        .formatted(served.directory.resolve("registry"), port));
-        registry = new ProcessBuilder("docker-registry", "serve", settings.toString())
-                .redirectErrorStream(true)
-                .start();
-        BufferedReader log = registry.inputReader();
-        assertThat(log.lines().anyMatch(line -> line.contains("listening on"))).isTrue();
-        Thread.ofVirtual().start(() -> log.lines().forEach(_ -> {}));
+        registry = new PlainRegistry(served.directory);
+        port = registry.port();
     }
 
     @BeforeEach
@@ -79,8 +66,7 @@ class BuildOutputsTest {
 
     @AfterAll
     void stop() throws Exception {
-        registry.destroy();
-        registry.waitFor();
+        registry.close();
         served.close();
     }
 

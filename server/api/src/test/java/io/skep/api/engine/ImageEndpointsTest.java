@@ -4,18 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.DockerCli;
 import io.skep.api.EngineFixture;
+import io.skep.api.PlainRegistry;
 import io.skep.api.TokenRegistry;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -30,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("privileged")
 final class ImageEndpointsTest {
     private Path directory;
-    private Process registry;
+    private PlainRegistry registry;
     private String address;
     private EngineFixture served;
 
@@ -38,7 +34,8 @@ final class ImageEndpointsTest {
     void start() throws Exception {
         served = new EngineFixture("");
         directory = served.directory;
-        startRegistry();
+        registry = new PlainRegistry(directory);
+        address = registry.address();
         Files.createDirectories(directory.resolve("files/bin"));
         Files.copy(Path.of("/bin/busybox"), directory.resolve("files/bin/echo"));
         // Larger than the body limit of buffered requests.
@@ -50,43 +47,6 @@ final class ImageEndpointsTest {
                 "-cf",
                 directory.resolve("files.tar").toString(),
                 ".");
-    }
-
-    private void startRegistry() throws Exception {
-        int port;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = socket.getLocalPort();
-        }
-        address = "localhost:" + port;
-        Files.writeString(directory.resolve("registry.yml"), """
-                version: 0.1
-                storage:
-                  filesystem:
-                    rootdirectory: %s
-                http:
-                  addr: 127.0.0.1:%d
-                """.formatted(directory.resolve("registry"), port));
-        registry = new ProcessBuilder(
-                        "docker-registry",
-                        "serve",
-                        directory.resolve("registry.yml").toString())
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("registry.log").toFile())
-                .start();
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (true) {
-            try {
-                ((HttpURLConnection)
-                                URI.create("http://" + address + "/v2/").toURL().openConnection())
-                        .getResponseCode();
-                return;
-            } catch (IOException e) {
-                if (!registry.isAlive() || System.nanoTime() > deadlineNanos) {
-                    throw e;
-                }
-                Thread.onSpinWait();
-            }
-        }
     }
 
     private static void run(String... command) throws Exception {
@@ -109,7 +69,7 @@ final class ImageEndpointsTest {
 
     @AfterAll
     void stop() throws IOException {
-        registry.destroyForcibly().onExit().join();
+        registry.close();
         served.close();
     }
 

@@ -25,6 +25,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 @Order(2)
 class EngineSwarmTest {
+    /** What four tasks print: their slot and the secret. */
+    private static final String[] LOGS = {
+        "hello from 1", "hello from 2", "hello from 3", "hello from 4", "hidden", "hidden", "hidden", "hidden"
+    };
+
     private final Lab lab = new Lab("engsw");
     private final List<LabRegistry> registries = new ArrayList<>();
 
@@ -112,8 +117,7 @@ class EngineSwarmTest {
         swarm.awaitRunning(first, "web", 4);
         assertThat(swarm.runningTasks(first, "web").stream().filter(task -> task.endsWith(worker.name())))
                 .hasSize(2);
-        assertThat(first.docker("service", "logs", "--raw", "web").out())
-                .contains("hello from 1", "hello from 2", "hello from 3", "hello from 4", "hidden");
+        swarm.awaitLogs(first, "web", LOGS);
 
         String tasks = taskIds(first, "web");
         List<String> containers = worker.docker("ps", "-q", "--no-trunc").lines();
@@ -201,8 +205,7 @@ class EngineSwarmTest {
                     .filteredOn(task -> task.endsWith(worker.name()))
                     .hasSize(2);
         }
-        assertThat(manager.docker("service", "logs", "--raw", "web").out())
-                .contains("hello from 1", "hello from 2", "hello from 3", "hello from 4", "hidden");
+        swarm.awaitLogs(manager, "web", LOGS);
         for (LabHost worker : swarm.workers()) {
             worker.docker("swarm", "leave").expect();
             assertThat(worker.docker("ps", "-aq").expect()).isEmpty();

@@ -74,8 +74,7 @@ class ClusterImagesTest {
             manager.docker("build", "-t", "built", directory.toString()).expect();
             create(manager, "built", "built");
             swarm.awaitRunning(manager, "built", 3);
-            assertThat(manager.docker("service", "logs", "--raw", "built").lines())
-                    .containsExactly("made here", "made here", "made here");
+            swarm.awaitLogs(manager, "built", "made here", "made here", "made here");
             aNodeOfAnotherPlatformBuildsForIt(swarm, manager, registry);
             aPrivateImageIsPassedOnOnlyWithItsCredentials(manager);
             tagsComeFromManagersFirst(manager, image);
@@ -87,12 +86,8 @@ class ClusterImagesTest {
         String pinned;
         try (LabRegistry registry = LabRegistry.withPassword(lab)) {
             String name = registry.address() + "/secret:1";
-            Await.untilEquals(
-                    "the exit status of the login",
-                    PATIENCE,
-                    0,
-                    () -> manager.docker(config, "login", "-u", "bee", "-p", "honey", registry.address())
-                            .status());
+            manager.docker(config, "login", "-u", "bee", "-p", "honey", registry.address())
+                    .expect();
             manager.docker("tag", "built", name).expect();
             manager.docker(config, "push", name).expect();
             manager.docker("rmi", name).expect();

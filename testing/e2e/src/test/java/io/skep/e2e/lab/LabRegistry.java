@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
-/** A plain-HTTP image registry on this machine, reachable from the hosts of a lab. */
+/** A plain-HTTP image registry on this machine, reachable from the hosts of a lab once it is constructed. */
 public final class LabRegistry implements AutoCloseable {
 
     private final String address;
@@ -32,10 +33,19 @@ public final class LabRegistry implements AutoCloseable {
                 "version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: \"%s\"}\n"
                                 .formatted(lab.state().resolve(name), address)
                         + more);
+        Path log = lab.state().resolve(name + ".log");
         process = new ProcessBuilder("docker-registry", "serve", file.toString())
                 .redirectErrorStream(true)
-                .redirectOutput(lab.state().resolve(name + ".log").toFile())
+                .redirectOutput(log.toFile())
                 .start();
+        Supplier<String> output = () -> Shell.run("cat", log.toString()).out();
+        try {
+            Await.until(
+                    "the registry listens", LabSwarm.SOON, () -> output.get().contains("listening on"), output);
+        } catch (AssertionError e) {
+            process.destroyForcibly();
+            throw e;
+        }
     }
 
     /** Returns host:port. */

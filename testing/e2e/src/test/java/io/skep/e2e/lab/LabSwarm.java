@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** A cluster of lab hosts, formed and queried only through the Docker CLI. */
 public final class LabSwarm {
@@ -136,12 +137,24 @@ public final class LabSwarm {
                 .toList();
     }
 
+    /** A running task's program may not have opened its port or written its first line yet. */
     public void awaitRunning(LabHost via, String service, int replicas) {
         Await.until(
                 service + " runs " + replicas + " tasks",
                 SOON,
                 () -> runningTasks(via, service).size() == replicas,
                 () -> via.docker("service", "ps", "--no-trunc", service).out());
+    }
+
+    /** Waits until the logs of a service have exactly these lines, in any order. */
+    public void awaitLogs(LabHost via, String service, String... lines) {
+        Await.untilEquals(
+                "the logs of " + service + " are complete",
+                SOON,
+                Stream.of(lines).sorted().toList(),
+                () -> via.docker("service", "logs", "--raw", service).lines().stream()
+                        .sorted()
+                        .toList());
     }
 
     /** Creates an idle service that exits at once on SIGTERM and needs no overlay network. */

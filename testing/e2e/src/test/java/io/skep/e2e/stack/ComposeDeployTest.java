@@ -221,13 +221,8 @@ class ComposeDeployTest {
     @Test
     void switchingBetweenDockerAndSkepRestartsNothing() throws IOException, InterruptedException {
         try (LabRegistry registry = LabRegistry.withPassword(lab)) {
-            Await.until(
-                    "the login succeeds",
-                    LabSwarm.SOON,
-                    () -> manager.docker("login", "-u", "bee", "-p", "honey", registry.address())
-                                    .status()
-                            == 0,
-                    () -> "");
+            manager.docker("login", "-u", "bee", "-p", "honey", registry.address())
+                    .expect();
             manager.docker("tag", "bb:1", registry.address() + "/private").expect();
             manager.docker("push", registry.address() + "/private").expect();
             Path file = write("plain/compose.yaml", PLAIN.replace("REGISTRY", registry.address()));
@@ -444,7 +439,6 @@ class ComposeDeployTest {
         skep("access", "socket", "team", "--role", "operator", "--stack", "team")
                 .expect();
         Path socket = manager.directory().resolve("data/sockets/team/docker.sock");
-        Await.until("the socket exists", LabSwarm.SOON, () -> Files.exists(socket), () -> "");
         String host = "unix://" + socket;
         String file = write("team/compose.yaml", BLOG).toString();
         release("team", "1", "true", "true");

@@ -1,7 +1,5 @@
 package io.skep.e2e.stack;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
@@ -16,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -82,11 +81,11 @@ public class StacksTest {
     }
 
     private static void awaitPage(LabHost at, int port, String name, String... parts) {
-        Await.until(
-                name + ":" + port + " answers by " + at.name(),
-                LabSwarm.SOON,
-                () -> List.of(parts).stream().allMatch(page(at, port, name)::contains),
-                () -> page(at, port, name));
+        awaitOutput(name + ":" + port + " answers by " + at.name(), () -> page(at, port, name), parts);
+    }
+
+    private static void awaitOutput(String what, Supplier<String> output, String... parts) {
+        Await.until(what, LabSwarm.SOON, () -> Stream.of(parts).allMatch(output.get()::contains), output);
     }
 
     /** Requests each published service through one node, wherever its tasks run. */
@@ -97,12 +96,16 @@ public class StacksTest {
         awaitPage(by, 80, "ci.home", "built for the hive");
         awaitPage(by, 8081, "any", "voted for");
         awaitPage(by, 8082, "any", "bees");
-        assertThat(Shell.run("busybox", "nslookup", "-type=a", "printer.home", by.address())
-                        .out())
-                .contains("192.168.1.20");
-        assertThat(Shell.run("git", "ls-remote", "git://" + by.address() + "/app")
-                        .expect())
-                .contains("refs/heads/main");
+        awaitOutput(
+                "DNS answers by " + by.name(),
+                () -> Shell.run("busybox", "nslookup", "-type=a", "printer.home", by.address())
+                        .out(),
+                "192.168.1.20");
+        awaitOutput(
+                "git answers by " + by.name(),
+                () -> Shell.run("git", "ls-remote", "git://" + by.address() + "/app")
+                        .out(),
+                "refs/heads/main");
     }
 
     /** Pushes a repository through one node, for the CI server to build. */
@@ -162,6 +165,13 @@ public class StacksTest {
         atOnce(3, i -> awaitAnswers(hosts.get(i), hosts));
 
         // Every node reaches the registry on loopback, although it runs on the third node.
+        for (LabHost host : hosts) {
+            awaitOutput(
+                    "the registry answers by " + host.name(),
+                    () -> host.exec("curl", "-s", "-m", "5", "http://127.0.0.1:5000/v2/")
+                            .out(),
+                    "{}");
+        }
         first.docker("tag", "home:1", "127.0.0.1:5000/home:1").expect();
         first.docker("push", "-q", "127.0.0.1:5000/home:1").expect();
         second.docker("pull", "-q", "127.0.0.1:5000/home:1").expect();

@@ -172,9 +172,7 @@ public final class DebianLab implements AutoCloseable {
                     print(line);
                     output.append(line).append('\n');
                     if (kill.test(line)) {
-                        List<ProcessHandle> children = process.descendants().toList();
-                        process.destroyForcibly();
-                        children.forEach(ProcessHandle::destroyForcibly);
+                        Shell.kill(process);
                         break;
                     }
                 }

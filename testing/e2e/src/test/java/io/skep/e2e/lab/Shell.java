@@ -54,7 +54,7 @@ public final class Shell {
             CompletableFuture<String> err =
                     CompletableFuture.supplyAsync(() -> read(process.getErrorStream()), Thread::startVirtualThread);
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                process.destroyForcibly();
+                kill(process);
                 throw new AssertionError(String.join(" ", command) + " did not end within " + timeout.toSeconds()
                         + " s; it printed: " + out.join() + err.join());
             }
@@ -65,6 +65,13 @@ public final class Shell {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted in " + command, e);
         }
+    }
+
+    /** Kills a process with its descendants, which would keep its output open. The output can still be read. */
+    static void kill(Process process) {
+        List<ProcessHandle> descendants = process.descendants().toList();
+        process.toHandle().destroyForcibly();
+        descendants.forEach(ProcessHandle::destroyForcibly);
     }
 
     private static String read(java.io.InputStream in) {

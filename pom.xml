@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.skep</groupId>
   <artifactId>skep</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Skep</name>
   <description>A container-swarm orchestrator for mixed hardware.</description>
@@ -76,14 +76,15 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <angus-mail.version>2.0.5</angus-mail.version>
-    <dnsjava.version>3.6.3</dnsjava.version>
+    <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.52.0</errorprone.version>
-    <grpc.version>1.83.0</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <jmh.version>1.37</jmh.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <jqwik.version>1.10.1</jqwik.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <netty.version>4.2.17.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
     <picocli.version>4.7.7</picocli.version>
@@ -194,6 +195,12 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <!-- acme4j would bring an older version. -->
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${jose4j.version}</version>
       </dependency>
       <dependency>
         <groupId>dnsjava</groupId>

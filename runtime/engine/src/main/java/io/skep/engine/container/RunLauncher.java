@@ -21,6 +21,7 @@ import io.skep.engine.runtime.Devices;
 import io.skep.engine.runtime.HostConfigValidator;
 import io.skep.engine.runtime.OciSpecification;
 import io.skep.engine.runtime.OciSpecification.RuntimeEnvironment;
+import io.skep.engine.runtime.RecursiveReadOnly;
 import io.skep.engine.runtime.SecurityOptions;
 import io.skep.engine.runtime.SharedMemory;
 import io.skep.network.Networking;
@@ -67,8 +68,9 @@ final class RunLauncher {
 
     /** Activates the container's mounts and stores its OCI spec in containerd. */
     Prepared prepare(ContainerRecord record, Networking.AttachResult network) throws IOException {
+        RecursiveReadOnly readOnly = readOnlySupport(record.getHostConfig());
         List<OciMount> mounts = new ArrayList<>(SharedMemory.activate(sharedMemory(), record));
-        mounts.addAll(context.mounts().activate(record));
+        context.mounts().activate(record).forEach(mount -> mounts.add(readOnly.adapt(mount)));
         // The network files go after the user's mounts, which may cover all of /etc, but do not replace one of them.
         network.files().stream()
                 // A build step sees the image's /etc/hostname.
@@ -98,6 +100,18 @@ final class RunLauncher {
         AppArmor.OF_HOST.require(SecurityOptions.of(record.getHostConfig()).apparmor());
         updateSpecification(record, environment);
         return new Prepared(rootfs, environment);
+    }
+
+    private RecursiveReadOnly readOnlySupport(HostConfig host) {
+        RecursiveReadOnly support = context.runtimes().readOnly(host.getRuntime());
+        if (support == RecursiveReadOnly.NONE
+                && host.getMountsList().stream()
+                        .anyMatch(mount ->
+                                mount.getReadOnly() && mount.getBindOptions().getReadOnlyForceRecursive())) {
+            throw EngineException.invalid("ReadOnlyForceRecursive is not supported by runtime " + host.getRuntime()
+                    + ": use runc 1.1 or crun 1.4 or newer; without the option, submounts of the source stay writable");
+        }
+        return support;
     }
 
     /** Starts a run and returns the pid of its init process. */

@@ -24,6 +24,7 @@ public record RuntimeVersion(String name, String version, String commit) {
     private static final int OUTPUT_BYTES_MAX = 4096;
     private static final Pattern NAME = Pattern.compile("^(\\S+) version");
     private static final Pattern VERSION = Pattern.compile("version:? (\\S+)");
+    private static final Pattern NUMBERS = Pattern.compile("v?(\\d{1,9})\\.(\\d{1,9})");
     private static final Pattern COMMIT = Pattern.compile("(?:commit: |- git\\.)(\\S+)");
 
     /** Runs {@code BINARY --version}. If it hangs, it is killed after 5 s and its output so far is used. */
@@ -32,28 +33,44 @@ public record RuntimeVersion(String name, String version, String commit) {
     }
 
     static RuntimeVersion of(String binary, Duration timeout) throws InterruptedException {
+        return parse(output(binary, "--version", timeout));
+    }
+
+    /** Returns the start of the runtime's OCI features document, which has the mount options, or an error text. */
+    static String features(String binary) throws InterruptedException {
+        return output(binary, "features", TIMEOUT);
+    }
+
+    /** An unknown version is older than any. */
+    boolean isAtLeast(int major, int minor) {
+        Matcher numbers = NUMBERS.matcher(version);
+        if (!numbers.lookingAt()) {
+            return false;
+        }
+        int own = Integer.parseInt(numbers.group(1));
+        return own > major || (own == major && Integer.parseInt(numbers.group(2)) >= minor);
+    }
+
+    private static String output(String binary, String argument, Duration timeout) throws InterruptedException {
         try {
-            Process process = new ProcessBuilder(SearchPath.find(binary).orElse(binary), "--version")
+            Process process = new ProcessBuilder(SearchPath.find(binary).orElse(binary), argument)
                     .redirectErrorStream(true)
                     .start();
             try {
                 process.getOutputStream().close();
                 if (!process.waitFor(timeout)) {
-                    LOG.warn(
-                            "failed to get the version of {}: --version did not exit within {} s",
-                            binary,
-                            timeout.toSeconds());
+                    LOG.warn("{} {} did not exit within {} s", binary, argument, timeout.toSeconds());
                 }
                 // Reading to EOF would block while the process, or a child that it left, holds the pipe open.
                 InputStream output = process.getInputStream();
-                return parse(new String(
-                        output.readNBytes(Math.min(output.available(), OUTPUT_BYTES_MAX)), StandardCharsets.UTF_8));
+                return new String(
+                        output.readNBytes(Math.min(output.available(), OUTPUT_BYTES_MAX)), StandardCharsets.UTF_8);
             } finally {
                 kill(process);
             }
         } catch (IOException e) {
-            LOG.debug("failed to get the version of {}: {}", binary, e.getMessage());
-            return new RuntimeVersion("", "", "");
+            LOG.debug("failed to run {} {}: {}", binary, argument, e.getMessage());
+            return "";
         }
     }
 

@@ -22,9 +22,15 @@ import org.slf4j.LoggerFactory;
  * @param paths of the binaries, by runtime name
  * @param defaultName name of the default runtime
  * @param incompatible names of the runtimes that do not work on this host
+ * @param readOnly the support for recursive read-only mounts, by runtime name
  * @param callTimeout time limit for one runtime call, after which the runtime is killed
  */
-public record Runtimes(Map<String, String> paths, String defaultName, Set<String> incompatible, Duration callTimeout) {
+public record Runtimes(
+        Map<String, String> paths,
+        String defaultName,
+        Set<String> incompatible,
+        Map<String, RecursiveReadOnly> readOnly,
+        Duration callTimeout) {
     /** Longer than any call takes on a slow, busy host. */
     public static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
@@ -36,6 +42,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
     public Runtimes {
         paths = Map.copyOf(paths);
         incompatible = Set.copyOf(incompatible);
+        readOnly = Map.copyOf(readOnly);
         if (!paths.containsKey(defaultName)) {
             throw EngineException.invalid("invalid default runtime \"" + defaultName + "\": expected one of "
                     + new TreeMap<>(paths).keySet());
@@ -43,7 +50,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
     }
 
     public Runtimes(Map<String, String> paths, String normal, Duration patience) {
-        this(paths, normal, Set.of(), patience);
+        this(paths, normal, Set.of(), Map.of(), patience);
     }
 
     /**
@@ -60,18 +67,21 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
         return new Runtimes(paths, !normal.isEmpty() ? normal : withoutRunc ? CRUN : RUNC, CALL_TIMEOUT);
     }
 
-    /** Returns a copy that marks the runtimes that are incompatible with the host. */
+    /** Returns a copy that knows what each runtime supports, and which are incompatible with the host. */
     public Runtimes checkedAgainst(HostFeatures host) throws InterruptedException {
         Set<String> unusable = new HashSet<>();
+        Map<String, RecursiveReadOnly> supported = new HashMap<>();
         for (Map.Entry<String, String> each : paths.entrySet()) {
-            if (host.mixedCgroups() && RuntimeVersion.of(each.getValue()).name().equals(CRUN)) {
+            RuntimeVersion version = RuntimeVersion.of(each.getValue());
+            supported.put(each.getKey(), RecursiveReadOnly.of(each.getValue(), version));
+            if (host.mixedCgroups() && version.name().equals(CRUN)) {
                 unusable.add(each.getKey());
                 if (each.getKey().equals(defaultName)) {
                     LOG.warn(incompatibilityMessage(defaultName));
                 }
             }
         }
-        return new Runtimes(paths, defaultName, unusable, callTimeout);
+        return new Runtimes(paths, defaultName, unusable, supported, callTimeout);
     }
 
     /**
@@ -89,7 +99,7 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
                 || !RuntimeProbe.succeeds(program, directory, controlGroupParent)) {
             return this;
         }
-        return new Runtimes(paths, CRUN, incompatible, callTimeout);
+        return new Runtimes(paths, CRUN, incompatible, readOnly, callTimeout);
     }
 
     private static String incompatibilityMessage(String name) {
@@ -105,6 +115,11 @@ public record Runtimes(Map<String, String> paths, String defaultName, Set<String
 
     private String resolve(String name) {
         return name.isEmpty() || emulatesNvidia(name) ? defaultName : name;
+    }
+
+    /** Returns a runtime's support for recursive read-only mounts. */
+    public RecursiveReadOnly readOnly(String name) {
+        return readOnly.getOrDefault(resolve(name), RecursiveReadOnly.NONE);
     }
 
     /** Rejects an unknown or incompatible runtime. */

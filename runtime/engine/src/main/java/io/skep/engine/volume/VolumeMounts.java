@@ -307,7 +307,10 @@ public final class VolumeMounts implements MountProvider {
         return new OciMount(point.getDestination(), "bind", point.getSource(), options);
     }
 
-    /** Returns the read-only option: recursive if the kernel supports that and the user has not opted out. */
+    /**
+     * Returns the read-only option: recursive if the kernel supports that and the user has not opted out.
+     * {@code RecursiveReadOnly} adapts it to the container's runtime.
+     */
     private static String readOnly(MountPoint point) {
         return RECURSIVE_READ_ONLY && !point.getOptionsList().contains("ro") ? "rro" : "ro";
     }

@@ -91,6 +91,15 @@ final class ManualCluster implements AutoCloseable {
         }
     }
 
+    /** Removes the hosts after a failed page. Their state is then no further failure, and is only printed. */
+    void discard() {
+        try {
+            close();
+        } catch (AssertionError e) {
+            System.err.println("after the failed page: " + e.getMessage());
+        }
+    }
+
     @Override
     public void close() {
         lab.close();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.e2e.lab.Shell;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,12 @@ class ManualPageTest {
     private static int status(String markdown) {
         return Shell.run("bash", "-ec", ManualPage.script("page.md", ManualPage.steps("page.md", markdown)))
                 .status();
+    }
+
+    /** Finds an invalid marker on any page without the cluster of {@link ManualTest}. */
+    @Test
+    void onlyPagesWithCommandsAreRun() throws IOException {
+        assertThat(ManualTest.pages()).contains("docs/guides/secrets.md").doesNotContain("docs/README.md");
     }
 
     @Test

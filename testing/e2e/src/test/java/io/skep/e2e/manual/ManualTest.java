@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -28,11 +30,22 @@ class ManualTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final Path SUBCOMMANDS = HOME.resolve("testing/e2e/src/test/data/manual/subcommands");
 
-    private final ManualCluster cluster = new ManualCluster();
+    private ManualCluster cluster = new ManualCluster();
+    private boolean lastPageFailed;
 
     @BeforeAll
     void start() throws IOException {
         cluster.start();
+    }
+
+    /** A page that stops halfway can leave anything on the hosts, such as a blocked route. */
+    @BeforeEach
+    void replaceHostsAfterFailure() throws IOException {
+        if (lastPageFailed) {
+            cluster.discard();
+            cluster = new ManualCluster();
+            cluster.start();
+        }
     }
 
     @AfterAll
@@ -40,6 +53,7 @@ class ManualTest {
         cluster.close();
     }
 
+    /** Returns the selected pages that have something to run. */
     static List<String> pages() throws IOException {
         String selected = System.getenv().getOrDefault("SKEP_MANUAL_PAGE", "");
         try (Stream<Path> subcommands = Files.list(SUBCOMMANDS);
@@ -49,24 +63,31 @@ class ManualTest {
                     .map(page -> HOME.relativize(page).toString())
                     .filter(page -> page.endsWith(".md"))
                     .filter(page -> Stream.of(selected.split(",", -1)).anyMatch(page::endsWith))
+                    .filter(page -> !steps(page).isEmpty())
                     .toList();
+        }
+    }
+
+    private static List<ManualPage.Step> steps(String page) {
+        try {
+            return ManualPage.steps(page, Files.readString(HOME.resolve(page)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     @ParameterizedTest
     @MethodSource("pages")
-    void page(String name) throws IOException {
-        List<ManualPage.Step> steps = ManualPage.steps(name, Files.readString(HOME.resolve(name)));
-        if (steps.isEmpty()) {
-            return;
-        }
+    void page(String name) {
+        lastPageFailed = true;
         String end = "end of " + name;
-        Shell.Result result = cluster.run(ManualPage.script(name, steps) + "echo '" + end + "'");
+        Shell.Result result = cluster.run(ManualPage.script(name, steps(name)) + "echo '" + end + "'");
         assertThat(result.status() == 0 && result.out().contains(end))
                 .withFailMessage(
                         "%s stopped with status %d at the last command below; fix the example, or mark it as"
                                 + " CONTRIBUTING.md says%n%s%s",
                         name, result.status(), result.out(), result.err())
                 .isTrue();
+        lastPageFailed = false;
     }
 }

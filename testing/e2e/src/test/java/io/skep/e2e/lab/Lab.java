@@ -13,7 +13,8 @@ import java.util.stream.Collectors;
 
 /**
  * The hosts of one test class, connected to one bridge. Closing it removes every process, namespace, mount and file
- * that it created, and fails if anything leaks or if a node's network state differed from the desired state.
+ * that it created, and fails if any of them is left, if a node's network state differed from the desired state, or if a
+ * daemon reported a leaked buffer.
  */
 public final class Lab implements AutoCloseable {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
@@ -153,7 +154,11 @@ public final class Lab implements AutoCloseable {
     }
 
     public Map<String, String> environment() {
-        return Map.of("HOSTS_STATE", state.toString(), "HOSTS_PREFIX", prefix, "HOSTS_NET", net);
+        return Map.ofEntries(
+                Map.entry("HOSTS_STATE", state.toString()),
+                Map.entry("HOSTS_PREFIX", prefix),
+                Map.entry("HOSTS_NET", net),
+                LeakReports.DETECTION);
     }
 
     public String hosts(String... arguments) {
@@ -183,11 +188,15 @@ public final class Lab implements AutoCloseable {
         OPEN.remove(this);
         String differences =
                 hosts.values().parallelStream().map(LabHost::networkDifferences).collect(Collectors.joining());
+        String leaks = hosts.values().stream()
+                .map(host -> LeakReports.in(host.directory().resolve("engine.log")))
+                .collect(Collectors.joining());
         hosts("down");
         hosts("check");
         Shell.run("rm", "-rf", state.toString()).expect();
         if (!differences.isEmpty()) {
             throw new AssertionError("the networks are not as they should be:\n" + differences);
         }
+        LeakReports.requireNone(leaks);
     }
 }

@@ -27,7 +27,10 @@ public record SkepVersion(String number, String build) {
         if (number.startsWith("0.1.")) {
             return level <= 2;
         }
-        return !number.startsWith("0.2.") || level <= 4;
+        if (number.startsWith("0.2.")) {
+            return level <= 4;
+        }
+        return !number.startsWith("0.3.") || level <= 5;
     }
 
     /** Returns the version for a message, with the build time if nothing else distinguishes it from the other. */

@@ -96,21 +96,13 @@ final class ClusterFaultsTest {
         }
     }
 
-    /**
-     * 0.2.0 has a bug that DaemonOutagesTest pins: a minute after a node's restart it drops the node's routes, if that
-     * is restarting again. No event marks the end of that minute.
-     */
-    private static void outlastRestartTimers() throws InterruptedException {
-        Thread.sleep(Duration.ofMinutes(1));
-    }
-
     @Test
-    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException, InterruptedException {
+    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException {
         try (DebianLab lab = new DebianLab("clu")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
             Path current = packages(lab);
-            Path release = EarlierRelease.V0_2_0.build();
+            Path release = EarlierRelease.V0_3_0.build();
             String oldSkep = release + "/bin/skep ";
             laptop.run(0, release + "/bin/package --fast --deb old/skep.tar.gz; rm old/skep.tar.gz");
             // The new daemon starts, opens the data, and then fails.
@@ -138,7 +130,7 @@ final class ClusterFaultsTest {
             String build = "cat /usr/lib/skep/program/current";
             List<String> containersBefore = containers(hosts);
             List<String> oldBuilds = onEach(hosts, build);
-            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains("0.2.0"));
+            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains("0.3.0"));
 
             List<String> failures = new CopyOnWriteArrayList<>();
             AtomicInteger requests = new AtomicInteger();
@@ -168,7 +160,6 @@ final class ClusterFaultsTest {
                         .orElseThrow()
                         .split(" ", -1)[0];
 
-                outlastRestartTimers();
                 laptop.killApplyInInstallation(": upgrading", "--package " + current);
                 Await.until(
                         "the interrupted installation has started the new daemon",
@@ -177,9 +168,8 @@ final class ClusterFaultsTest {
                                 onEach(hosts, "curl -s --unix-socket /run/docker.sock http://host/version || true")
                                         .stream()
                                         .anyMatch(version ->
-                                                version.contains("ApiVersion") && !version.contains("\"0.2.0\"")),
+                                                version.contains("ApiVersion") && !version.contains("\"0.3.0\"")),
                         () -> "");
-                outlastRestartTimers();
                 List<String> order = laptop.apply(0, "--package " + current)
                         .lines()
                         .filter(line -> line.endsWith(": upgraded"))

@@ -9,7 +9,7 @@ import java.util.Map;
 /** A release that the upgrade tests start from. */
 enum EarlierRelease {
     V0_1_0_LEVEL_2("dc20863"),
-    V0_2_0("d0876111");
+    V0_3_0("aaa6facf");
 
     private final String commit;
 

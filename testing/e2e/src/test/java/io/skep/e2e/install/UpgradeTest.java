@@ -23,12 +23,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A rolling upgrade of three managers from feature level 2, under traffic and with all features in use. */
+/** Rolling upgrades of three managers under traffic, from the last release and from feature level 2. */
 @ExtendWith(FailureDiagnostics.class)
 @Order(2)
 class UpgradeTest {
     private static final String SERVER =
             "mkdir /www; hostname >/www/name; httpd -f -p 80 -h /www & trap 'kill $!; exit 0' TERM; wait";
+    private static final String ALL_RUNNING = "web: 3/3 tasks running";
     private static final String[] PIN_VOLUMES = {"volume", "policy", "pinned"};
     private static final String[] NEW_GRANT = {
         "access", "grant", "anna", "operator", "--stack", "shop", "--allow", "ulimit:rtprio"
@@ -44,7 +45,46 @@ class UpgradeTest {
     }
 
     @Test
-    void managersAreUpgradedOneAtATimeWithoutLosingARequest() throws Exception {
+    void fromTheLastRelease() throws Exception {
+        String released = EarlierRelease.V0_3_0.build() + "/bin/skepd";
+        form(released);
+        LabHost first = lab.host(1);
+        LabHost second = lab.host(2);
+        LabHost third = lab.host(3);
+        first.skep(PIN_VOLUMES).expect();
+        swarm.createService(first, "store", "--mount", "src=data,dst=/data");
+        swarm.awaitRunning(first, "store", 1);
+        first.docker("exec", "store.1", "sh", "-c", "echo row >/data/rows").expect();
+        List<String> containers = containers("store");
+
+        try (HttpLoad load = new HttpLoad(lab.hosts())) {
+            upgrade(second);
+            useFeatures("a", second, first, ALL_RUNNING);
+            upgrade(first);
+            deployProject(first).expect();
+            swarm.awaitLogs(third, "app_job", "shipped");
+            upgrade(third);
+            load.stopAndJoin();
+            assertThat(load.failures).isEmpty();
+            assertThat(load.answered).hasValueGreaterThan(100);
+        }
+
+        assertThat(containers("store")).hasSize(1).isEqualTo(containers);
+        assertThat(third.docker("exec", "store.1", "cat", "/data/rows").expect())
+                .isEqualTo("row");
+        assertThat(third.skep("volume", "ls").expect()).containsPattern("data +pinned +upgr[123] +current");
+        assertThat(third.docker("secret", "ls", "--format", "{{.Name}}").lines())
+                .containsExactly("secret-a");
+    }
+
+    private List<String> containers(String service) {
+        return lab.hosts().stream()
+                .flatMap(host -> host.docker("ps", "-q", "--filter=name=" + service).lines().stream())
+                .toList();
+    }
+
+    @Test
+    void fromLevelTwoWithEachFeatureGated() throws Exception {
         String released = EarlierRelease.V0_1_0_LEVEL_2.build() + "/bin/skepd";
         form(released);
         LabHost first = lab.host(1);
@@ -54,13 +94,13 @@ class UpgradeTest {
         // The release has a bug that ConntrackTest pins: it may drop a connection that reuses a client port.
         try (HttpLoad load = new HttpLoad(lab.hosts(), host -> !upgraded.contains(host))) {
             upgrade(second);
-            useFeatures("a", second, first);
+            useFeatures("a", second, first, "web: all 3 tasks run");
             assertThat(second.skep(NEW_GRANT).expectFailure())
                     .contains("needs feature level 3", "upgrade Skep on upgr1 (level 2), upgr3 (level 2)");
 
             // The first manager led; now either release may.
             upgrade(first);
-            useFeatures("b", third, first);
+            useFeatures("b", third, first, ALL_RUNNING);
             assertThat(first.skep(NEW_GRANT).expectFailure()).contains("upgrade Skep on upgr3 (level 2)");
             assertThat(first.skep(PIN_VOLUMES).expectFailure())
                     .contains("pinning volumes needs feature level 4", "upgrade Skep on upgr3 (level 2)");
@@ -224,8 +264,12 @@ class UpgradeTest {
         swarm.assertAllReady(host);
     }
 
-    /** Uses each feature through one manager, and checks its effect through a manager of the other release. */
-    private void useFeatures(String round, LabHost one, LabHost other) throws IOException {
+    /**
+     * Uses each feature through one manager, and checks its effect through a manager of the other release.
+     *
+     * @param allRunning what {@code skep why web} prints in the other manager's release
+     */
+    private void useFeatures(String round, LabHost one, LabHost other, String allRunning) throws IOException {
         Path context = Files.createDirectory(lab.state().resolve(round));
         Path data = Files.writeString(context.resolve("data"), round);
         Files.writeString(context.resolve("Dockerfile"), "FROM bb:1\nCOPY data /built\n");
@@ -271,9 +315,7 @@ class UpgradeTest {
                 .filteredOn(round.repeat(3)::equals)
                 .hasSize(3);
         assertThat(other.skep("access", "ls").expect()).contains("viewer-" + round);
-        // In the first round the other manager still runs the old release, with its wording.
-        assertThat(other.skep("why", "web").expect())
-                .isEqualTo(round.equals("a") ? "web: all 3 tasks run" : "web: 3/3 tasks running");
+        assertThat(other.skep("why", "web").expect()).isEqualTo(allRunning);
         for (int slot = 1; slot <= 3; slot++) {
             assertThat(one.docker("exec", "web." + slot, "echo", round).expect())
                     .isEqualTo(round);

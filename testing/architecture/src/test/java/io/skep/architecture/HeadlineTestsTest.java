@@ -1,0 +1,31 @@
+package io.skep.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Checks the list of the end-to-end tests of {@code bin/test}, because Surefire ignores a name that matches nothing.
+ */
+class HeadlineTestsTest {
+    private static final Path E2E = Project.ROOT.resolve("testing/e2e");
+
+    @Test
+    void eachLineNamesAnExistingTest() {
+        List<String> lines = Project.read(E2E.resolve("headline-tests"))
+                .lines()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .toList();
+
+        assertThat(lines).isNotEmpty().allSatisfy(line -> {
+            String[] fileAndMethod = line.split("#", 2);
+            Path source = E2E.resolve("src/test/java").resolve(fileAndMethod[0]);
+            assertThat(source).isRegularFile();
+            if (fileAndMethod.length == 2) {
+                assertThat(Project.read(source)).contains("void " + fileAndMethod[1] + "(");
+            }
+        });
+    }
+}

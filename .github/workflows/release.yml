@@ -1,4 +1,4 @@
-# Tests each change and builds its release directory. A tag such as v0.3.0 also creates a draft release.
+# Tests each change and builds its release directory. A tag such as v0.4.0 gets all tests, and creates a draft release.
 name: Test and release
 
 on:
@@ -17,33 +17,9 @@ env:
 
 jobs:
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        shard: [1, 2, 3, 4]
-    container:
-      # bin/test installs Debian 12's packages.
-      image: debian:12
-      # The tests create namespaces, cgroups and loop devices, and overlay mounts, which cannot lie on another overlay.
-      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /var/cache/skep-tests
-    steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v5
-        with:
-          # The upgrade test builds an earlier release.
-          fetch-depth: 0
-          persist-credentials: false
-      - run: git config --global --add safe.directory "$PWD"
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 25
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 20
-      - run: bin/test --shard ${{ matrix.shard }}/4
+    uses: ./.github/workflows/test.yml
+    with:
+      runs: ${{ github.ref_type == 'tag' && '["--full --shard 1/2", "--full --shard 2/2"]' || '[""]' }}
 
   package:
     runs-on: ubuntu-24.04

@@ -1,0 +1,16 @@
+# Runs all tests and the manual's examples each night.
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  full:
+    uses: ./.github/workflows/test.yml
+    with:
+      runs: '["--full --shard 1/2", "--full --shard 2/2"]'

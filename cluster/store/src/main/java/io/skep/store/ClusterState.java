@@ -19,6 +19,7 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
 import java.util.AbstractCollection;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -36,21 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(
             0,
-            ObjectTable.empty(Kind.CLUSTER),
-            ObjectTable.empty(Kind.NODE),
-            ObjectTable.empty(Kind.SERVICE),
-            ObjectTable.empty(Kind.TASK),
-            ObjectTable.empty(Kind.NETWORK),
-            ObjectTable.empty(Kind.SECRET),
-            ObjectTable.empty(Kind.CONFIG),
-            ObjectTable.empty(Kind.REGISTRY_IMAGE),
-            ObjectTable.empty(Kind.VOLUME),
-            ObjectTable.empty(Kind.PROXY_CERTIFICATE),
-            ObjectTable.empty(Kind.DASHBOARD_LOGIN),
-            ObjectTable.empty(Kind.NOTIFICATION_CHANNEL),
-            ObjectTable.empty(Kind.STACK_UPDATE),
-            ObjectTable.empty(Kind.IMAGE_WATCH),
-            ObjectTable.empty(Kind.FOLLOWED_STACK),
+            Kind.ALL.stream().map(ObjectTable::empty).toArray(ObjectTable<?>[]::new),
             HashTrie.empty(),
             HashTrie.empty(),
             HashTrie.empty(),
@@ -58,21 +45,8 @@ public final class ClusterState {
             CommandResultCache.empty());
 
     private final long version;
-    private final ObjectTable<Cluster> clusters;
-    private final ObjectTable<Node> nodes;
-    private final ObjectTable<Service> services;
-    private final ObjectTable<Task> tasks;
-    private final ObjectTable<Network> networks;
-    private final ObjectTable<Secret> secrets;
-    private final ObjectTable<Config> configs;
-    private final ObjectTable<RegistryImage> registryImages;
-    private final ObjectTable<VolumeRecord> volumes;
-    private final ObjectTable<ProxyCertificate> proxyCertificates;
-    private final ObjectTable<DashboardLogin> dashboardLogins;
-    private final ObjectTable<NotificationChannel> notificationChannels;
-    private final ObjectTable<StackUpdate> stackUpdates;
-    private final ObjectTable<ImageWatch> imageWatches;
-    private final ObjectTable<FollowedStack> followedStacks;
+    /** The table of each kind, at its index. Never modified, because states share it. */
+    private final ObjectTable<?>[] tables;
     /** The task IDs of each service. It holds IDs because a task changes more often than its service or node. */
     private final HashTrie<HashTrie<String>> tasksByService;
 
@@ -85,42 +59,14 @@ public final class ClusterState {
 
     private ClusterState(
             long version,
-            ObjectTable<Cluster> clusters,
-            ObjectTable<Node> nodes,
-            ObjectTable<Service> services,
-            ObjectTable<Task> tasks,
-            ObjectTable<Network> networks,
-            ObjectTable<Secret> secrets,
-            ObjectTable<Config> configs,
-            ObjectTable<RegistryImage> registryImages,
-            ObjectTable<VolumeRecord> volumes,
-            ObjectTable<ProxyCertificate> proxyCertificates,
-            ObjectTable<DashboardLogin> dashboardLogins,
-            ObjectTable<NotificationChannel> notificationChannels,
-            ObjectTable<StackUpdate> stackUpdates,
-            ObjectTable<ImageWatch> imageWatches,
-            ObjectTable<FollowedStack> followedStacks,
+            ObjectTable<?>[] tables,
             HashTrie<HashTrie<String>> tasksByService,
             HashTrie<HashTrie<String>> tasksByNode,
             HashTrie<HashTrie<String>> tasksByVolume,
             HashTrie<HashTrie<String>> companionsByName,
             CommandResultCache outcomes) {
         this.version = version;
-        this.clusters = clusters;
-        this.nodes = nodes;
-        this.services = services;
-        this.tasks = tasks;
-        this.networks = networks;
-        this.secrets = secrets;
-        this.configs = configs;
-        this.registryImages = registryImages;
-        this.volumes = volumes;
-        this.proxyCertificates = proxyCertificates;
-        this.dashboardLogins = dashboardLogins;
-        this.notificationChannels = notificationChannels;
-        this.stackUpdates = stackUpdates;
-        this.imageWatches = imageWatches;
-        this.followedStacks = followedStacks;
+        this.tables = tables;
         this.tasksByService = tasksByService;
         this.tasksByNode = tasksByNode;
         this.tasksByVolume = tasksByVolume;
@@ -139,65 +85,66 @@ public final class ClusterState {
 
     /** Returns the cluster object, or null before the cluster is initialized. */
     public @Nullable Cluster cluster() {
+        ObjectTable<Cluster> clusters = table(Kind.CLUSTER);
         return clusters.size() == 0 ? null : clusters.values().iterator().next();
     }
 
     public ObjectTable<Node> nodes() {
-        return nodes;
+        return table(Kind.NODE);
     }
 
     public ObjectTable<Service> services() {
-        return services;
+        return table(Kind.SERVICE);
     }
 
     public ObjectTable<Task> tasks() {
-        return tasks;
+        return table(Kind.TASK);
     }
 
     public ObjectTable<Network> networks() {
-        return networks;
+        return table(Kind.NETWORK);
     }
 
     public ObjectTable<Secret> secrets() {
-        return secrets;
+        return table(Kind.SECRET);
     }
 
     public ObjectTable<Config> configs() {
-        return configs;
+        return table(Kind.CONFIG);
     }
 
     /** Returns the contents of the cluster registry: each tag, and each manifest by digest. */
     public ObjectTable<RegistryImage> registryImages() {
-        return registryImages;
+        return table(Kind.REGISTRY_IMAGE);
     }
 
     /** Returns the records of pinned and shared volumes, by volume name. */
     public ObjectTable<VolumeRecord> volumes() {
-        return volumes;
+        return table(Kind.VOLUME);
     }
 
     public ObjectTable<ProxyCertificate> proxyCertificates() {
-        return proxyCertificates;
+        return table(Kind.PROXY_CERTIFICATE);
     }
 
     public ObjectTable<DashboardLogin> dashboardLogins() {
-        return dashboardLogins;
+        return table(Kind.DASHBOARD_LOGIN);
     }
 
     public ObjectTable<NotificationChannel> notificationChannels() {
-        return notificationChannels;
+        return table(Kind.NOTIFICATION_CHANNEL);
     }
 
     public ObjectTable<StackUpdate> stackUpdates() {
-        return stackUpdates;
+        return table(Kind.STACK_UPDATE);
     }
 
     public ObjectTable<ImageWatch> imageWatches() {
-        return imageWatches;
+        return table(Kind.IMAGE_WATCH);
     }
 
     public ObjectTable<FollowedStack> followedStacks() {
-        return followedStacks;
+        return table(Kind.FOLLOWED_STACK);
     }
 
     /** Returns the tasks that have a claim on a volume, including terminated ones, in no particular order. */
@@ -223,7 +170,7 @@ public final class ClusterState {
                 ? List.of()
                 : ids.values().stream()
                         .sorted()
-                        .map(services::get)
+                        .map(services()::get)
                         .filter(Objects::nonNull)
                         .toList();
     }
@@ -243,6 +190,7 @@ public final class ClusterState {
         if (ids == null) {
             return List.of();
         }
+        ObjectTable<Task> tasks = tasks();
         if (!tasks.isUnfiltered()) {
             return ids.values().stream()
                     .map(tasks::get)
@@ -285,26 +233,7 @@ public final class ClusterState {
 
     @SuppressWarnings("unchecked")
     public <T extends Message> ObjectTable<T> table(Kind<T> kind) {
-        return (ObjectTable<T>)
-                switch (kind.wire()) {
-                    case OBJECT_KIND_CLUSTER -> clusters;
-                    case OBJECT_KIND_NODE -> nodes;
-                    case OBJECT_KIND_SERVICE -> services;
-                    case OBJECT_KIND_TASK -> tasks;
-                    case OBJECT_KIND_NETWORK -> networks;
-                    case OBJECT_KIND_SECRET -> secrets;
-                    case OBJECT_KIND_CONFIG -> configs;
-                    case OBJECT_KIND_REGISTRY_IMAGE -> registryImages;
-                    case OBJECT_KIND_VOLUME -> volumes;
-                    case OBJECT_KIND_PROXY_CERTIFICATE -> proxyCertificates;
-                    case OBJECT_KIND_DASHBOARD_LOGIN -> dashboardLogins;
-                    case OBJECT_KIND_NOTIFICATION_CHANNEL -> notificationChannels;
-                    case OBJECT_KIND_STACK_UPDATE -> stackUpdates;
-                    case OBJECT_KIND_IMAGE_WATCH -> imageWatches;
-                    case OBJECT_KIND_FOLLOWED_STACK -> followedStacks;
-                    case OBJECT_KIND_UNKNOWN, UNRECOGNIZED ->
-                        throw new IllegalArgumentException("no table for kind " + kind);
-                };
+        return (ObjectTable<T>) tables[kind.index];
     }
 
     /** Filters or redacts objects for a caller with restricted access. */
@@ -316,21 +245,7 @@ public final class ClusterState {
     public ClusterState filteredBy(View view) {
         return new ClusterState(
                 version,
-                clusters.filteredBy(view),
-                nodes.filteredBy(view),
-                services.filteredBy(view),
-                tasks.filteredBy(view),
-                networks.filteredBy(view),
-                secrets.filteredBy(view),
-                configs.filteredBy(view),
-                registryImages.filteredBy(view),
-                volumes.filteredBy(view),
-                proxyCertificates.filteredBy(view),
-                dashboardLogins.filteredBy(view),
-                notificationChannels.filteredBy(view),
-                stackUpdates.filteredBy(view),
-                imageWatches.filteredBy(view),
-                followedStacks.filteredBy(view),
+                Arrays.stream(tables).map(table -> table.filteredBy(view)).toArray(ObjectTable<?>[]::new),
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
@@ -340,13 +255,16 @@ public final class ClusterState {
 
     /** Returns a copy with the same version in which one object is written, or removed if {@code object} is null. */
     <T extends Message> ClusterState with(Kind<T> kind, String id, @Nullable T object) {
-        ObjectTable<T> table =
+        // Not clone(), which is a native call in code compiled by C1.
+        ObjectTable<?>[] changed = new ObjectTable<?>[tables.length];
+        System.arraycopy(tables, 0, changed, 0, tables.length);
+        changed[kind.index] =
                 object == null ? table(kind).without(id) : table(kind).with(object);
         HashTrie<HashTrie<String>> byService = tasksByService;
         HashTrie<HashTrie<String>> byNode = tasksByNode;
         HashTrie<HashTrie<String>> byVolume = tasksByVolume;
         if (kind == Kind.TASK) {
-            Task before = tasks.get(id);
+            Task before = tasks().get(id);
             Task after = (Task) object;
             byService = reindex(
                     byService,
@@ -359,27 +277,14 @@ public final class ClusterState {
         }
         return new ClusterState(
                 version,
-                replaced(clusters, Kind.CLUSTER, kind, table),
-                replaced(nodes, Kind.NODE, kind, table),
-                replaced(services, Kind.SERVICE, kind, table),
-                replaced(tasks, Kind.TASK, kind, table),
-                replaced(networks, Kind.NETWORK, kind, table),
-                replaced(secrets, Kind.SECRET, kind, table),
-                replaced(configs, Kind.CONFIG, kind, table),
-                replaced(registryImages, Kind.REGISTRY_IMAGE, kind, table),
-                replaced(volumes, Kind.VOLUME, kind, table),
-                replaced(proxyCertificates, Kind.PROXY_CERTIFICATE, kind, table),
-                replaced(dashboardLogins, Kind.DASHBOARD_LOGIN, kind, table),
-                replaced(notificationChannels, Kind.NOTIFICATION_CHANNEL, kind, table),
-                replaced(stackUpdates, Kind.STACK_UPDATE, kind, table),
-                replaced(imageWatches, Kind.IMAGE_WATCH, kind, table),
-                replaced(followedStacks, Kind.FOLLOWED_STACK, kind, table),
+                changed,
                 byService,
                 byNode,
                 byVolume,
                 kind == Kind.SERVICE
-                        ? reindex(companionsByName, id, networkService(services.get(id)), networkService((Service)
-                                object))
+                        ? reindex(
+                                companionsByName, id, networkService(services().get(id)), networkService((Service)
+                                        object))
                         : companionsByName,
                 outcomes);
     }
@@ -387,21 +292,7 @@ public final class ClusterState {
     ClusterState withCommandResult(String requestId, CommandResult result) {
         return new ClusterState(
                 version,
-                clusters,
-                nodes,
-                services,
-                tasks,
-                networks,
-                secrets,
-                configs,
-                registryImages,
-                volumes,
-                proxyCertificates,
-                dashboardLogins,
-                notificationChannels,
-                stackUpdates,
-                imageWatches,
-                followedStacks,
+                tables,
                 tasksByService,
                 tasksByNode,
                 tasksByVolume,
@@ -411,33 +302,7 @@ public final class ClusterState {
 
     ClusterState withVersion(long newVersion) {
         return new ClusterState(
-                newVersion,
-                clusters,
-                nodes,
-                services,
-                tasks,
-                networks,
-                secrets,
-                configs,
-                registryImages,
-                volumes,
-                proxyCertificates,
-                dashboardLogins,
-                notificationChannels,
-                stackUpdates,
-                imageWatches,
-                followedStacks,
-                tasksByService,
-                tasksByNode,
-                tasksByVolume,
-                companionsByName,
-                outcomes);
-    }
-
-    @SuppressWarnings("unchecked")
-    private static <T extends Message> ObjectTable<T> replaced(
-            ObjectTable<T> current, Kind<T> kind, Kind<?> changed, ObjectTable<?> changedTable) {
-        return kind == changed ? (ObjectTable<T>) changedTable : current;
+                newVersion, tables, tasksByService, tasksByNode, tasksByVolume, companionsByName, outcomes);
     }
 
     private static List<VolumeClaim> claims(@Nullable Task task) {

@@ -104,21 +104,6 @@ final class SnapshotCodec {
             throws IOException {
         LogChange change = object.getChange();
         return switch (change.getKindCase()) {
-            case NODE -> with(state, Kind.NODE, change.getNode(), object);
-            case SERVICE -> with(state, Kind.SERVICE, change.getService(), object);
-            case NETWORK -> with(state, Kind.NETWORK, change.getNetwork(), object);
-            case CLUSTER -> with(state, Kind.CLUSTER, change.getCluster(), object);
-            case SECRET -> with(state, Kind.SECRET, change.getSecret(), object);
-            case CONFIG -> with(state, Kind.CONFIG, change.getConfig(), object);
-            case REGISTRY_IMAGE -> with(state, Kind.REGISTRY_IMAGE, change.getRegistryImage(), object);
-            case VOLUME -> with(state, Kind.VOLUME, change.getVolume(), object);
-            case PROXY_CERTIFICATE -> with(state, Kind.PROXY_CERTIFICATE, change.getProxyCertificate(), object);
-            case DASHBOARD_LOGIN -> with(state, Kind.DASHBOARD_LOGIN, change.getDashboardLogin(), object);
-            case NOTIFICATION_CHANNEL ->
-                with(state, Kind.NOTIFICATION_CHANNEL, change.getNotificationChannel(), object);
-            case STACK_UPDATE -> with(state, Kind.STACK_UPDATE, change.getStackUpdate(), object);
-            case IMAGE_WATCH -> with(state, Kind.IMAGE_WATCH, change.getImageWatch(), object);
-            case FOLLOWED_STACK -> with(state, Kind.FOLLOWED_STACK, change.getFollowedStack(), object);
             case REMOVAL, FEATURE_LEVEL ->
                 throw new IOException("the snapshot contains a log change instead of an object");
             case KIND_NOT_SET -> {
@@ -131,6 +116,7 @@ final class SnapshotCodec {
                 yield state.withCommandResult(
                         object.getOutcome().getRequestId(), object.getOutcome().getResult());
             }
+            default -> addObject(state, Kind.writtenBy(change), object);
         };
     }
 
@@ -153,8 +139,8 @@ final class SnapshotCodec {
         return state;
     }
 
-    private static <T extends Message> ClusterState with(
-            ClusterState state, Kind<T> kind, T value, SnapshotObject object) {
+    private static <T extends Message> ClusterState addObject(ClusterState state, Kind<T> kind, SnapshotObject object) {
+        T value = kind.object(object.getChange());
         return state.with(kind, kind.id(value), kind.withMeta(value, object.getMeta()));
     }
 }

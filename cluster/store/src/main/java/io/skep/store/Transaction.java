@@ -246,20 +246,6 @@ public final class Transaction {
     void replay(LogTransaction logged) {
         for (LogChange change : logged.getChangesList()) {
             switch (change.getKindCase()) {
-                case NODE -> put(Kind.NODE, change.getNode());
-                case SERVICE -> put(Kind.SERVICE, change.getService());
-                case NETWORK -> put(Kind.NETWORK, change.getNetwork());
-                case CLUSTER -> put(Kind.CLUSTER, change.getCluster());
-                case SECRET -> put(Kind.SECRET, change.getSecret());
-                case CONFIG -> put(Kind.CONFIG, change.getConfig());
-                case REGISTRY_IMAGE -> put(Kind.REGISTRY_IMAGE, change.getRegistryImage());
-                case VOLUME -> put(Kind.VOLUME, change.getVolume());
-                case PROXY_CERTIFICATE -> put(Kind.PROXY_CERTIFICATE, change.getProxyCertificate());
-                case DASHBOARD_LOGIN -> put(Kind.DASHBOARD_LOGIN, change.getDashboardLogin());
-                case NOTIFICATION_CHANNEL -> put(Kind.NOTIFICATION_CHANNEL, change.getNotificationChannel());
-                case STACK_UPDATE -> put(Kind.STACK_UPDATE, change.getStackUpdate());
-                case IMAGE_WATCH -> put(Kind.IMAGE_WATCH, change.getImageWatch());
-                case FOLLOWED_STACK -> put(Kind.FOLLOWED_STACK, change.getFollowedStack());
                 case REMOVAL ->
                     remove(
                             Kind.of(change.getRemoval().getKind()),
@@ -272,6 +258,7 @@ public final class Transaction {
                 case KIND_NOT_SET ->
                     throw new IllegalStateException(
                             "the raft log contains a change that this Skep version does not support");
+                default -> replayWrite(Kind.writtenBy(change), change);
             }
         }
         TaskDecoder decoder = new TaskDecoder(state, at, logged.getTasks());
@@ -291,6 +278,10 @@ public final class Transaction {
         for (RequestOutcome outcome : logged.getOutcomesList()) {
             recordResult(outcome.getRequestId(), outcome.getResult());
         }
+    }
+
+    private <T extends Message> void replayWrite(Kind<T> kind, LogChange change) {
+        put(kind, kind.object(change));
     }
 
     private <T extends Message> T apply(Kind<T> kind, @Nullable T before, T object) {

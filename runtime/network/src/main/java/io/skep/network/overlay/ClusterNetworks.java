@@ -670,9 +670,10 @@ public final class ClusterNetworks implements AutoCloseable {
         try {
             services.attach(container, attachment);
         } catch (IOException e) {
-            if (!detachIfGone(container)) {
-                throw e;
+            if (detachIfGone(container)) {
+                return;
             }
+            throw e;
         }
         var _ = detachIfGone(container);
     }

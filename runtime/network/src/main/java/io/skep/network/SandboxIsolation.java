@@ -3,7 +3,7 @@ package io.skep.network;
 import io.skep.common.EngineException;
 import io.skep.common.Subnet;
 import io.skep.engine.record.SandboxEndpoint;
-import io.skep.network.kernel.NamespaceCommands;
+import io.skep.network.kernel.Nftables;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * <p>Thread-safe. Containers without isolation take no lock.
  */
 public final class SandboxIsolation {
-    private static final String DELETE = "table inet skep_isolation\ndelete table inet skep_isolation\n";
+    private static final String DELETE = Nftables.deletion("inet skep_isolation");
 
     /** IPv6 needs ICMP to find its neighbours. */
     private static final String TABLE = """
@@ -178,6 +178,6 @@ public final class SandboxIsolation {
     }
 
     private static void run(LiveSandbox live, String script) throws IOException {
-        var _ = NamespaceCommands.run(live.requireNamespace(), script, "nft", "-f", "-");
+        Nftables.run(live.requireNamespace(), script);
     }
 }

@@ -1,8 +1,8 @@
 package io.skep.network.dns;
 
 import io.skep.common.Subnet;
-import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.Nftables;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -104,9 +104,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
     }
 
     private void redirect(int datagrams, int connections) throws IOException {
-        String rules = """
-                table ip skep_dns
-                delete table ip skep_dns
+        String rules = Nftables.deletion("ip skep_dns") + """
                 table ip skep_dns {
                  chain output {
                   type nat hook output priority -100; policy accept;
@@ -115,7 +113,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                  }
                 }
                 """.formatted(datagrams, connections);
-        var _ = NamespaceCommands.run(container, rules, "nft", "-f", "-");
+        Nftables.run(container, rules);
     }
 
     private static final class ContainerHandler implements DnsListener.Handler {

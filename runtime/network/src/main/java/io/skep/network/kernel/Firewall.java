@@ -156,7 +156,7 @@ public final class Firewall {
                             "container bridges and published ports",
                             host,
                             "inet " + table,
-                            draft -> NamespaceCommands.run(draft, text(table, wanted), "nft", "-f", "-")),
+                            draft -> Nftables.run(draft, text(table, wanted))),
                     () -> {
                         var _ = run(text(table, wanted), "nft", "-f", "-");
                         // Flows that began while the NAT rules were missing would stay untranslated.
@@ -180,7 +180,7 @@ public final class Firewall {
         lock.lock();
         try {
             applied = null;
-            var _ = run("table inet " + table + "\ndelete table inet " + table + "\n", "nft", "-f", "-");
+            var _ = run(Nftables.deletion("inet " + table), "nft", "-f", "-");
             allowInHostFirewall(List.of());
         } finally {
             lock.unlock();
@@ -194,9 +194,8 @@ public final class Firewall {
 
     static String text(String table, Rules rules) {
         StringBuilder text = new StringBuilder(1024);
-        // Declare the table first, so that the deletion succeeds even if it did not exist.
-        text.append("table inet ").append(table).append("\ndelete table inet ").append(table);
-        text.append("\ntable inet ").append(table).append(" {\n");
+        text.append(Nftables.deletion("inet " + table));
+        text.append("table inet ").append(table).append(" {\n");
         text.append(" chain guard {\n  type filter hook prerouting priority raw; policy accept;\n");
         for (Bridge bridge : rules.bridges()) {
             line(text, "iifname \"", bridge.name(), "\" ip daddr 127.0.0.0/8 drop");

@@ -199,7 +199,7 @@ public final class Ipsec {
             }
             return true;
         });
-        var _ = NamespaceCommands.run(host, rules(wanted), "nft", "-f", "-");
+        Nftables.run(host, rules(wanted));
     }
 
     /** Compares the kernel with the state that {@link #apply} created, and repairs it. */
@@ -210,10 +210,7 @@ public final class Ipsec {
                 "IPsec configuration",
                 () -> {
                     comparison.compare(
-                            where,
-                            host,
-                            family(wanted) + " " + TABLE,
-                            draft -> NamespaceCommands.run(draft, rules(wanted), "nft", "-f", "-"));
+                            where, host, family(wanted) + " " + TABLE, draft -> Nftables.run(draft, rules(wanted)));
                     for (String each : host.run(() -> missing(wanted))) {
                         differences.add(where, each, NetworkDiff.RESTART_ENGINE);
                     }
@@ -490,7 +487,7 @@ public final class Ipsec {
     /** Returns the nftables rules that mark packets for encryption, and drop inbound and outbound cleartext. */
     static String rules(Config wanted) {
         String family = family(wanted);
-        String begin = "table %s %s\ndelete table %s %s\n".formatted(family, TABLE, family, TABLE);
+        String begin = Nftables.deletion(family + " " + TABLE);
         if (wanted.vnis().isEmpty()) {
             return begin;
         }

@@ -24,7 +24,6 @@ public final class NftablesComparison implements AutoCloseable {
     private static final int REPORTED_MAX = 5;
 
     private static final String ELEMENTS = "elements = { ";
-    private static final Pattern PART = Pattern.compile("((?:chain|map|set) \\S+) \\{");
 
     /** Matches a round-robin rule. The comparison ignores which target comes first. */
     private static final Pattern ROUND_ROBIN = Pattern.compile("numgen inc mod \\d+ map \\{ (.*) }");
@@ -131,7 +130,7 @@ public final class NftablesComparison implements AutoCloseable {
                 .skip(1)
                 .toList()) {
             String line = each.strip();
-            Matcher part = PART.matcher(line);
+            Matcher part = Nftables.PART.matcher(line);
             if (part.matches()) {
                 lines = new ArrayList<>();
                 parts.put(part.group(1), lines);

@@ -2,11 +2,11 @@ package io.skep.network.service;
 
 import io.skep.common.Subnet;
 import io.skep.network.kernel.Bridges;
-import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.Nftables;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
@@ -93,9 +93,8 @@ final class IngressGateway {
     }
 
     private void write(NetworkNamespace namespace) throws IOException {
-        String rules = """
-                table ip skep_stock
-                delete table ip skep_stock
+        String rules = Nftables.deletion("ip skep_stock")
+                + """
                 table ip skep_stock {
                  chain prerouting {
                   type nat hook prerouting priority dstnat;
@@ -117,7 +116,7 @@ final class IngressGateway {
                  }
                 }
                 """.formatted(TO_HOST, meshAddress(), ingress, TO_HOST, gateway, aliases(gateway));
-        var _ = NamespaceCommands.run(namespace, rules, "nft", "-f", "-");
+        Nftables.run(namespace, rules);
     }
 
     /** Compares the kernel with the state that {@link #connect} creates. */

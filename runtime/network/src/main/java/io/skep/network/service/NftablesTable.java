@@ -2,15 +2,13 @@ package io.skep.network.service;
 
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.Nftables;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +20,15 @@ import org.slf4j.LoggerFactory;
  */
 final class NftablesTable {
     private static final Logger LOG = LoggerFactory.getLogger(NftablesTable.class);
-    private static final Pattern PART = Pattern.compile("^\\s*((?:chain|map|set) \\S+) \\{", Pattern.MULTILINE);
+
+    /** What the kernel has. */
+    sealed interface Applied {}
+
+    private enum Unknown implements Applied {
+        /** Possibly an earlier daemon's table, with traffic passing through it. */
+        INHERITED,
+        INVALID
+    }
 
     /**
      * The variable part of a table.
@@ -30,7 +36,7 @@ final class NftablesTable {
      * @param chains the rules of each chain
      * @param maps the elements of each map; set elements have an empty value
      */
-    record Content(Map<String, List<String>> chains, Map<String, Map<String, String>> maps) {
+    record Content(Map<String, List<String>> chains, Map<String, Map<String, String>> maps) implements Applied {
         Content() {
             this(new HashMap<>(), new HashMap<>());
         }
@@ -48,11 +54,7 @@ final class NftablesTable {
     private final String name;
     private final String base;
 
-    /** What the kernel has; null if that is unknown. */
-    private @Nullable Content applied;
-
-    /** Whether the kernel may have an earlier daemon's table, with traffic passing through it. */
-    private boolean inherited = true;
+    private Applied applied = Unknown.INHERITED;
 
     /**
      * @param name with its family, such as {@code ip skep_mesh}
@@ -65,13 +67,12 @@ final class NftablesTable {
     }
 
     void apply(Content wanted) throws IOException {
-        Content before = applied;
-        boolean adopts = inherited;
+        Applied before = applied;
         // A failed transaction leaves the kernel unchanged, and the next update recreates the table.
         invalidate();
-        if (before != null) {
-            run(namespace, changes(before, wanted));
-        } else if (!adopts || !tryRewrite(wanted)) {
+        if (before instanceof Content known) {
+            Nftables.run(namespace, changes(known, wanted));
+        } else if (before == Unknown.INVALID || !tryRewrite(wanted)) {
             write(namespace, wanted);
         }
         applied = wanted;
@@ -79,7 +80,7 @@ final class NftablesTable {
 
     /** Recreates the table in any namespace. */
     void write(NetworkNamespace where, Content wanted) throws IOException {
-        run(where, deletion() + definition(wanted));
+        Nftables.run(where, Nftables.deletion(name) + definition(wanted));
     }
 
     /**
@@ -88,7 +89,7 @@ final class NftablesTable {
      */
     private boolean tryRewrite(Content wanted) {
         try {
-            Set<String> kept = parts(base);
+            Set<String> kept = new HashSet<>(parts(base));
             wanted.chains().keySet().forEach(chain -> kept.add("chain " + chain));
             StringBuilder flushes = new StringBuilder();
             StringBuilder deletions = new StringBuilder();
@@ -99,7 +100,7 @@ final class NftablesTable {
                     deletions.append("delete ").append(object);
                 }
             }
-            run(namespace, flushes.toString() + deletions + definition(wanted));
+            Nftables.run(namespace, flushes.toString() + deletions + definition(wanted));
             return true;
         } catch (IOException e) {
             LOG.debug("creating nftables table {} from scratch: {}", name, e.getMessage());
@@ -107,17 +108,9 @@ final class NftablesTable {
         }
     }
 
-    /** Returns the chains, maps and sets in a table's text, such as {@code map ports}, in the order of the text. */
-    private static Set<String> parts(String table) {
-        return PART.matcher(table)
-                .results()
-                .map(each -> each.group(1))
-                .collect(Collectors.toCollection(LinkedHashSet::new));
-    }
-
-    /** Declares the table first, so that the deletion succeeds even if it did not exist. */
-    private String deletion() {
-        return "table " + name + "\ndelete table " + name + "\n";
+    /** Returns the chains, maps and sets in a table's text, such as {@code map ports}. */
+    private static List<String> parts(String table) {
+        return Nftables.PART.matcher(table).results().map(each -> each.group(1)).toList();
     }
 
     private String definition(Content wanted) {
@@ -150,12 +143,6 @@ final class NftablesTable {
         return text.toString();
     }
 
-    private static void run(NetworkNamespace namespace, String transaction) throws IOException {
-        if (!transaction.isEmpty()) {
-            var _ = NamespaceCommands.run(namespace, transaction, "nft", "-f", "-");
-        }
-    }
-
     /** Visits each element of one that the other lacks or has with another value. */
     private static void differing(Content one, Content other, ElementVisitor each) {
         one.maps()
@@ -172,12 +159,11 @@ final class NftablesTable {
 
     /** Makes the next {@link #apply} recreate the table. */
     void invalidate() {
-        applied = null;
-        inherited = false;
+        applied = Unknown.INVALID;
     }
 
     void remove() throws IOException {
         invalidate();
-        run(namespace, deletion());
+        Nftables.run(namespace, Nftables.deletion(name));
     }
 }

@@ -90,8 +90,12 @@ final class NativeAead {
 
     private static void require(int result) {
         if (result != 1) {
-            throw new IllegalStateException("libcrypto failed to run a cipher; check the host's openssl.cnf");
+            throw failure();
         }
+    }
+
+    private static IllegalStateException failure() {
+        return new IllegalStateException("libcrypto failed to run a cipher; check the host's openssl.cnf");
     }
 
     /** The state of one message. */
@@ -119,7 +123,9 @@ final class NativeAead {
         }
 
         void start(boolean encrypt, byte[] key, byte[] nonce, byte[] associated) {
-            require(address == 0 ? 0 : 1);
+            if (address == 0) {
+                throw failure();
+            }
             long cipher = bound ? 0 : call.callLong(variant.function());
             require(call.call(init, address, cipher, 0, call.pointer(key), call.pointer(nonce), encrypt ? 1 : 0));
             bound = true;

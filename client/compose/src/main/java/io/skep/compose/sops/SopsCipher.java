@@ -13,6 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,6 +26,9 @@ final class SopsCipher {
     private static final Pattern ENCRYPTED =
             Pattern.compile("ENC\\[AES256_GCM,data:([^,]*+),iv:([^,]++),tag:([^,]++),type:(\\w++)]");
     private static final int TAG_BITS = 128;
+
+    /** Nothing authenticates a value's type, so a damaged one would turn a number into a string. */
+    private static final Set<String> TYPES = Set.of("str", "int", "float", "bool", "bytes", "time", "comment");
 
     /** @param ageFiles the data key, as an armored age file for each recipient */
     record Metadata(List<String> ageFiles, String lastModified, String mac, boolean macOnlyEncrypted) {}
@@ -96,7 +100,7 @@ final class SopsCipher {
 
     private byte[] decrypt(String text, String associatedData) throws IOException {
         Matcher parts = ENCRYPTED.matcher(text);
-        if (!parts.matches()) {
+        if (!parts.matches() || !TYPES.contains(parts.group(4))) {
             throw changed();
         }
         try {

@@ -1,5 +1,6 @@
 package io.skep.compose.sops;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.backup.file.age.AgePrivateKey;
@@ -55,7 +56,9 @@ public final class SopsDecryptor {
         try {
             return TextDecoder.decode(content);
         } catch (CharacterCodingException e) {
-            return "";
+            // Damaged text must fail its integrity check, not be deployed as it is. Binary files have NUL characters.
+            String damaged = new String(content, TextDecoder.isUtf16(content) ? UTF_16 : UTF_8);
+            return damaged.contains("\0") ? "" : damaged;
         }
     }
 

@@ -111,7 +111,8 @@ final class PasskeyVerifier {
                     .generatePublic(
                             new X509EncodedKeySpec(passkey.getPublicKey().toByteArray())));
             return verifier;
-        } catch (GeneralSecurityException _) {
+        } catch (GeneralSecurityException | RuntimeException _) {
+            // The JDK throws unchecked exceptions for some malformed keys, such as an empty Ed25519 key.
             throw rejected("invalid public key; use another authenticator");
         }
     }

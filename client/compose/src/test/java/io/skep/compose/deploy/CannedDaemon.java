@@ -12,20 +12,48 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** An in-memory daemon with a fixed response for each path, regardless of the query. Other paths get status 404. */
+/** An in-memory daemon with fixed responses for each path, regardless of the query. Other paths get status 404. */
 final class CannedDaemon implements EngineConnection.Dialer {
-    private final Map<String, String> responses = new HashMap<>();
+    static final String CONNECTION_LOST = "";
+
+    /** The raw responses of each path. The last one is repeated. */
+    private final Map<String, Deque<String>> responses = new HashMap<>();
+
     private final Map<String, String> requestBodies = new HashMap<>();
+    private final List<String> changes = new ArrayList<>();
 
     void respond(String path, String yaml) throws YamlException {
-        responses.put(
-                path,
+        respondInTurn(path, response(200, yaml));
+    }
+
+    /** Takes results of {@link #response}, or {@link #CONNECTION_LOST}. */
+    void respondInTurn(String path, String... raw) {
+        responses.put(path, new ArrayDeque<>(List.of(raw)));
+    }
+
+    static String response(int status, String yaml) throws YamlException {
+        return withJson(
+                status,
                 JsonText.compact(Objects.requireNonNull(TestJson.parse(yaml).value())));
+    }
+
+    private static String withJson(int status, String json) {
+        return "HTTP/1.1 " + status + " \r\nConnection: close\r\nContent-Length: " + json.getBytes(UTF_8).length
+                + "\r\n\r\n" + json;
+    }
+
+    /** Returns the method and URI of each request other than a GET. */
+    List<String> changes() {
+        return changes;
     }
 
     /** Returns the body of the latest request for a path. */
@@ -42,11 +70,14 @@ final class CannedDaemon implements EngineConnection.Dialer {
     private byte[] handle(String request) {
         String path = request.split("[ ?]", 3)[1];
         requestBodies.put(path, request.split("\r\n\r\n", 2)[1]);
-        String body = responses.getOrDefault(path, "{\"message\": \"not found\"}");
-        String status = responses.containsKey(path) ? "200 OK" : "404 Not Found";
-        return ("HTTP/1.1 " + status + "\r\nConnection: close\r\nContent-Length: " + body.getBytes(UTF_8).length
-                        + "\r\n\r\n" + body)
-                .getBytes(UTF_8);
+        if (!request.startsWith("GET ")) {
+            changes.add(request.substring(0, request.indexOf(" HTTP/")));
+        }
+        Deque<String> left = responses.get(path);
+        if (left == null) {
+            return withJson(404, "{\"message\": \"not found\"}").getBytes(UTF_8);
+        }
+        return (left.size() > 1 ? left.remove() : left.element()).getBytes(UTF_8);
     }
 
     /** Handles the request when the client starts to read. */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApiExchange {
     private final EngineConnection connection;
-    private final EmbeddedChannel http = new EmbeddedChannel(new HttpClientCodec());
+    private final EmbeddedChannel http = HeapChannels.of(new HttpClientCodec());
     private final byte[] buffer = new byte[1 << 15];
     private @Nullable HttpResponse head;
     private @Nullable IOException readFailure;
@@ -50,7 +50,7 @@ public final class ApiExchange {
 
     /** Initializes the classes of an exchange, which takes far longer than the exchange itself. */
     public static void preload() {
-        var _ = new EmbeddedChannel(new HttpClientCodec()).finishAndReleaseAll();
+        var _ = HeapChannels.of(new HttpClientCodec()).finishAndReleaseAll();
     }
 
     /**

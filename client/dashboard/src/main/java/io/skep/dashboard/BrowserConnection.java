@@ -25,6 +25,7 @@ import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
 import io.skep.http.EngineConnection;
+import io.skep.http.HeapChannels;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -59,7 +60,7 @@ final class BrowserConnection implements Runnable {
     private final Socket browser;
     private final BrowserPolicy guard;
     private final BlockingQueue<Optional<FullHttpRequest>> requests = new ArrayBlockingQueue<>(8);
-    private final EmbeddedChannel answers = new EmbeddedChannel(new HttpResponseEncoder());
+    private final EmbeddedChannel answers = HeapChannels.of(new HttpResponseEncoder());
     private final TerminalWebSocket frames;
     private EngineConnectionPool.@Nullable Response current;
     private boolean gone;
@@ -97,7 +98,7 @@ final class BrowserConnection implements Runnable {
 
     /** Reads HTTP requests, and WebSocket frames after an upgrade request. */
     private void read() {
-        EmbeddedChannel decoder = new EmbeddedChannel(
+        EmbeddedChannel decoder = HeapChannels.of(
                 new HttpRequestDecoder(),
                 new AnonymousBodyLimit(guard),
                 new HttpObjectAggregator(BODY_BYTES_MAX, true));

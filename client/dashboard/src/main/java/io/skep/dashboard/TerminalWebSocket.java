@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.skep.http.HeapChannels;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
@@ -52,9 +53,8 @@ final class TerminalWebSocket {
     private static final int REFUSED = 4000;
 
     private final Socket browser;
-    private final EmbeddedChannel incoming =
-            new EmbeddedChannel(new WebSocket13FrameDecoder(true, false, FRAME_BYTES_MAX));
-    private final EmbeddedChannel outgoing = new EmbeddedChannel(new WebSocket13FrameEncoder(false));
+    private final EmbeddedChannel incoming = HeapChannels.of(new WebSocket13FrameDecoder(true, false, FRAME_BYTES_MAX));
+    private final EmbeddedChannel outgoing = HeapChannels.of(new WebSocket13FrameEncoder(false));
     private final CompletableFuture<OutputStream> engine = new CompletableFuture<>();
 
     TerminalWebSocket(Socket browser) {
@@ -109,7 +109,7 @@ final class TerminalWebSocket {
                 .set(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET)
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE)
                 .set(HttpHeaderNames.SEC_WEBSOCKET_ACCEPT, acceptKey(key));
-        EmbeddedChannel http = new EmbeddedChannel(new HttpResponseEncoder());
+        EmbeddedChannel http = HeapChannels.of(new HttpResponseEncoder());
         http.writeOutbound(response);
         write(http);
     }

@@ -21,6 +21,7 @@ import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.HostAndPort;
 import io.skep.linux.NativeTlsCiphers;
+import io.skep.wire.rpc.EagerParsingInterceptor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -171,6 +172,7 @@ public final class ManagerChannels {
                 .channelFactory(() -> newTlsChannel(tls, name, target.getPort(), failure))
                 .intercept(MetadataUtils.newAttachHeadersInterceptor(metadata), managerClock, failure)
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+                .intercept(new EagerParsingInterceptor())
                 .disableRetry()
                 .directExecutor()
                 .build();

@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.tls.TlsIdentity;
+import io.skep.wire.rpc.EagerParsingInterceptor;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -149,6 +150,7 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .intercept(new EagerParsingInterceptor())
                 .disableRetry()
                 .build();
     }

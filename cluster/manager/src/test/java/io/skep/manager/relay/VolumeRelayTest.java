@@ -38,6 +38,7 @@ class VolumeRelayTest {
     private static final int OTHER = 2;
 
     private final List<FakeDockerWorker> workers = new ArrayList<>();
+    private final List<BlockingClientCall<?, ?>> calls = new ArrayList<>();
     private final List<Received<SessionMessage>> sessions = new ArrayList<>();
     private TestCluster cluster;
     private Manager manager;
@@ -73,6 +74,8 @@ class VolumeRelayTest {
 
     @AfterEach
     void stop() {
+        // Closing its channel does not release the unread frames of a call that the manager has ended.
+        calls.forEach(call -> call.cancel("test finished", null));
         workers.forEach(FakeDockerWorker::close);
         cluster.close();
     }
@@ -141,6 +144,7 @@ class VolumeRelayTest {
             throws Exception {
         var call =
                 VolumeWorkGrpc.newBlockingV2Stub(workers.get(worker).channel()).transfer();
+        calls.add(call);
         call.write(VolumeFrame.newBuilder()
                 .setOperationId(operation.getId())
                 .setVolume("data")

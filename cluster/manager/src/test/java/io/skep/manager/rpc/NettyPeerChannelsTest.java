@@ -2,9 +2,19 @@ package io.skep.manager.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -15,7 +25,11 @@ import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.manager.TestCluster;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeCallRelayGrpc;
+import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeRole;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -77,6 +91,56 @@ class NettyPeerChannelsTest {
             }
             assertThat(peers.existingOrTo("peer", current)).isNotSameAs(failed);
         } finally {
+            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+        }
+    }
+
+    /** Parsing is what releases a message's buffers, and a caller that cancels never reads again. */
+    @Test
+    void aBlockingStreamParsesItsNextMessageBeforeTheCallerReads() throws Exception {
+        Semaphore parsed = new Semaphore(0);
+        MethodDescriptor<NodeRequest, NodeAnswer> method = NodeCallRelayGrpc.getCallMethod();
+        MethodDescriptor.Marshaller<NodeAnswer> counting = new MethodDescriptor.Marshaller<>() {
+            @Override
+            public InputStream stream(NodeAnswer answer) {
+                return method.streamResponse(answer);
+            }
+
+            @Override
+            public NodeAnswer parse(InputStream stream) {
+                parsed.release();
+                return method.parseResponse(stream);
+            }
+        };
+        Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .sslContext(ManagerTls.server(identity("peer")))
+                .addService(ServerServiceDefinition.builder(NodeCallRelayGrpc.SERVICE_NAME)
+                        .addMethod(method, (call, _) -> {
+                            call.sendHeaders(new Metadata());
+                            call.sendMessage(
+                                    NodeAnswer.newBuilder().setStatus(1).build());
+                            call.sendMessage(
+                                    NodeAnswer.newBuilder().setStatus(2).build());
+                            call.close(Status.OK, new Metadata());
+                            return new ServerCall.Listener<>() {};
+                        })
+                        .build())
+                .build()
+                .start();
+        EventLoopGroup loops = NetworkTransport.best().eventLoops(1, "test");
+        try (NettyPeerChannels peers = new NettyPeerChannels(identity("self"), loops, Runnable::run, ticker)) {
+            BlockingClientCall<NodeRequest, NodeAnswer> call = ClientCalls.blockingBidiStreamingCall(
+                    peers.to("peer", "127.0.0.1:" + server.getPort()),
+                    method.toBuilder().setResponseMarshaller(counting).build(),
+                    CallOptions.DEFAULT);
+
+            for (int status = 1; status <= 2; status++) {
+                assertThat(parsed.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+                assertThat(call.read()).extracting(NodeAnswer::getStatus).isEqualTo(status);
+            }
+            assertThat(call.read()).isNull();
+        } finally {
+            server.shutdownNow().awaitTermination();
             loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }
     }

@@ -33,6 +33,7 @@ import io.skep.buildkit.ssh.SSHGrpc;
 import io.skep.buildkit.upload.UploadGrpc;
 import io.skep.buildkit.upload.UploadedPiece;
 import io.skep.engine.workspace.LocalSourceCopy;
+import io.skep.wire.rpc.EagerParsingInterceptor;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -99,6 +100,7 @@ public final class ClientSession implements AutoCloseable {
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .flowControlWindow(WINDOW_BYTES)
                 .usePlaintext()
+                .intercept(new EagerParsingInterceptor())
                 .disableRetry()
                 .build();
     }

@@ -26,4 +26,26 @@
       <artifactId>netty-codec-http</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- For the modules whose tests run Netty. Always packaged, because Maven always resolves the test jar. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>test-jar</goal></goals>
+            <configuration>
+              <skip>false</skip>
+              <includes>
+                <include>io/skep/http/NettyLeakCheck*</include>
+                <include>junit-platform.properties</include>
+                <include>META-INF/services/*</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -17,5 +17,13 @@
       <groupId>io.skep</groupId>
       <artifactId>engine</artifactId>
     </dependency>
+    <dependency>
+      <!-- NettyLeakCheck -->
+      <groupId>io.skep</groupId>
+      <artifactId>http</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -63,6 +63,14 @@
       <artifactId>slf4j-tinylog</artifactId>
       <scope>compile</scope>
     </dependency>
+    <dependency>
+      <!-- NettyLeakCheck -->
+      <groupId>io.skep</groupId>
+      <artifactId>http</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -99,5 +99,6 @@ final class WebSocketFramesTest {
             assertThat(e).hasMessageContaining("1048576");
         }
         assertThat(channel.isOpen()).isFalse();
+        channel.finishAndReleaseAll();
     }
 }

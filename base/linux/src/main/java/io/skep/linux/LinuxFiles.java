@@ -4,6 +4,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 
 /** System calls for files and mounts. All descriptors are opened with {@code O_CLOEXEC}. */
@@ -37,11 +38,23 @@ public final class LinuxFiles {
     static final int AT_FDCWD = -100;
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
 
+    private static final int STATFS_BYTES = 120;
+    private static final int STATFS_FLAGS_OFFSET = 80;
+
+    /** Mount options with their bits in statfs(2). */
+    private static final List<Map.Entry<String, Integer>> RESTRICTIONS = List.of(
+            Map.entry("ro", 1),
+            Map.entry("nosuid", 2),
+            Map.entry("nodev", 4),
+            Map.entry("noexec", 8),
+            Map.entry("nosymfollow", 0x2000));
+
     private static final MemorySegment OPEN = NativeCall.function("open");
     private static final MemorySegment CLOSE = NativeCall.function("close");
     private static final MemorySegment SYSCALL = NativeCall.function("syscall");
     private static final MemorySegment MOUNT = NativeCall.function("mount");
     private static final MemorySegment UMOUNT = NativeCall.function("umount2");
+    private static final MemorySegment STATFS = NativeCall.function("statfs");
     private static final MemorySegment MKFIFO = NativeCall.function("mkfifo");
     private static final MemorySegment MKNOD = NativeCall.function("mknod");
     private static final MemorySegment LGETXATTR = NativeCall.function("lgetxattr");
@@ -137,6 +150,19 @@ public final class LinuxFiles {
                     flags,
                     data.isEmpty() ? 0 : call.pointer(data));
             call.check(result, "mount " + source + " on " + target);
+        }
+    }
+
+    /** Returns those of the options ro, nosuid, nodev, noexec and nosymfollow that apply to a path. */
+    public static List<String> mountRestrictions(Path path) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            MemorySegment status = call.allocate(STATFS_BYTES);
+            call.check(call.call(STATFS, call.pointer(path), status.address()), "statfs " + path);
+            long flags = status.get(ValueLayout.JAVA_LONG, STATFS_FLAGS_OFFSET);
+            return RESTRICTIONS.stream()
+                    .filter(each -> (flags & each.getValue()) != 0)
+                    .map(Map.Entry::getKey)
+                    .toList();
         }
     }
 

@@ -434,7 +434,8 @@ public final class OciSpecification {
 
     private static Map<String, Object> limits(
             Resources requested, RuntimeEnvironment runtimeEnvironment, boolean privileged) {
-        Map<String, Object> limits = limits(requested, runtimeEnvironment.unifiedCgroups());
+        // A new cgroup has no limits.
+        Map<String, Object> limits = limits(withoutUnlimited(requested), runtimeEnvironment.unifiedCgroups());
         List<Map<String, Object>> devices = new ArrayList<>(devices(privileged));
         if (!privileged) {
             for (Device each : runtimeEnvironment.devices()) {
@@ -449,6 +450,12 @@ public final class OciSpecification {
         }
         limits.put("devices", devices);
         return limits;
+    }
+
+    /** Omits an unlimited CPU quota and number of processes, on which crun 1.8.1 fails with cgroup v1. */
+    public static Resources withoutUnlimited(Resources requested) {
+        Resources.Builder limited = requested.toBuilder().setCpuQuota(Math.max(0, requested.getCpuQuota()));
+        return (requested.getPidsLimit() < 0 ? limited.clearPidsLimit() : limited).build();
     }
 
     private static Map<String, Object> limits(Resources requested, boolean unifiedCgroups) {
@@ -478,6 +485,10 @@ public final class OciSpecification {
             if (requested.getCpuQuota() != 0) {
                 // Any negative quota means unlimited.
                 cpu.put("quota", Math.max(-1, requested.getCpuQuota()));
+            }
+            if (requested.getCpuQuota() < 0) {
+                // With cgroup v2, crun before 1.22 ignores an unlimited quota that comes without a period.
+                cpu.putIfAbsent("period", 100_000L);
             }
         }
         putPositive(cpu, "realtimePeriod", requested.getCpuRealtimePeriod());
@@ -603,7 +614,7 @@ public final class OciSpecification {
                 .build();
     }
 
-    static byte[] json(Map<String, Object> tree) {
+    private static byte[] json(Map<String, Object> tree) {
         BytesJsonWriter writer = STREAM.bufferedWriterAsBytes();
         write(writer, tree);
         return writer.result();

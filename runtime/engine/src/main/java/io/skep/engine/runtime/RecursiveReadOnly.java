@@ -16,8 +16,19 @@ public enum RecursiveReadOnly {
     DIRECTORIES,
     ALL;
 
+    /** Whether the running kernel has recursive read-only mounts. */
+    public static final boolean IN_KERNEL = isInKernel(System.getProperty("os.version"));
+
+    /** Recursive read-only mounts require Linux 5.12. */
+    public static boolean isInKernel(String release) {
+        return new RuntimeVersion("linux", release, "").isAtLeast(5, 12);
+    }
+
     /** Decides by version for runc and crun, because crun got {@code features} late and overstates this one. */
     static RecursiveReadOnly of(String program, RuntimeVersion version) throws InterruptedException {
+        if (!IN_KERNEL || version.version().isEmpty()) {
+            return NONE;
+        }
         return switch (version.name()) {
             case Runtimes.CRUN -> version.isAtLeast(1, 16) ? ALL : version.isAtLeast(1, 4) ? DIRECTORIES : NONE;
             case Runtimes.RUNC -> version.isAtLeast(1, 1) ? ALL : NONE;

@@ -11,6 +11,7 @@ import io.skep.engine.record.Mount;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.StringList;
 import io.skep.engine.record.TmpfsOptions;
+import io.skep.engine.runtime.RecursiveReadOnly;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -355,7 +356,7 @@ final class MountParser {
                 throw EngineException.invalid(
                         prefix + "mount options conflict: ReadOnlyNonRecursive && ReadOnlyForceRecursive");
             }
-            if (!VolumeMounts.RECURSIVE_READ_ONLY) {
+            if (!RecursiveReadOnly.IN_KERNEL) {
                 throw EngineException.invalid(prefix
                         + "ReadOnlyForceRecursive requires Linux 5.12 or newer; without the option, submounts of the"
                         + " source stay writable");

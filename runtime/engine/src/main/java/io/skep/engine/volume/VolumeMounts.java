@@ -33,9 +33,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -53,9 +55,6 @@ import org.slf4j.LoggerFactory;
  * created at the last moment could escape the volume.
  */
 public final class VolumeMounts implements MountProvider {
-    /** Whether the kernel supports recursive read-only mounts. */
-    static final boolean RECURSIVE_READ_ONLY = supportsRecursiveReadOnly(System.getProperty("os.version"));
-
     private static final Logger LOG = LoggerFactory.getLogger(VolumeMounts.class);
     private static final int PIPE_BYTES = 256 << 10;
 
@@ -251,10 +250,11 @@ public final class VolumeMounts implements MountProvider {
         for (int i = 0; i < points.size(); i++) {
             MountPoint point = points.get(i);
             if (point.getType().equals("volume")) {
-                all.addAll(volume(container, point, i));
+                volume(container, point, i).forEach(mount -> all.add(withSourceFlags(point, mount)));
                 continue;
             }
-            all.add(
+            all.add(withSourceFlags(
+                    point,
                     switch (point.getType()) {
                         case "bind" -> bind(point);
                         case "tmpfs" -> new OciMount(point.getDestination(), "tmpfs", "tmpfs", point.getOptionsList());
@@ -264,7 +264,7 @@ public final class VolumeMounts implements MountProvider {
                                     "bind",
                                     image(container, point, i).toString(),
                                     List.of("rbind", readOnly(point), point.getPropagation()));
-                    });
+                    }));
         }
         container
                 .getHostConfig()
@@ -307,18 +307,27 @@ public final class VolumeMounts implements MountProvider {
         return new OciMount(point.getDestination(), "bind", point.getSource(), options);
     }
 
-    /**
-     * Returns the read-only option: recursive if the kernel supports that and the user has not opted out.
-     * {@code RecursiveReadOnly} adapts it to the container's runtime.
-     */
+    /** Recursive unless the user has opted out. {@code RecursiveReadOnly} adapts that to the runtime and kernel. */
     private static String readOnly(MountPoint point) {
-        return RECURSIVE_READ_ONLY && !point.getOptionsList().contains("ro") ? "rro" : "ro";
+        return point.getOptionsList().contains("ro") ? "ro" : "rro";
     }
 
-    /** Recursive read-only mounts require Linux 5.12. */
-    public static boolean supportsRecursiveReadOnly(String release) {
-        String[] numbers = release.split("\\D+", 3);
-        return numbers.length > 1 && Integer.parseInt(numbers[0]) * 1000 + Integer.parseInt(numbers[1]) >= 5012;
+    /**
+     * Adds the restrictions of the source's mount, such as noexec. A bind mount inherits them, but crun remounts each
+     * one with only the flags of the spec, and runc those that have flags.
+     */
+    private OciMount withSourceFlags(MountPoint point, OciMount mount) {
+        if (!mount.type().equals("bind")) {
+            return mount;
+        }
+        Set<String> options = new LinkedHashSet<>(mount.options());
+        try {
+            runIsolated(point, () -> options.addAll(LinuxFiles.mountRestrictions(Path.of(mount.source()))));
+        } catch (IOException e) {
+            // Not fatal: a FUSE file system may refuse statfs, even to root.
+            LOG.warn("{} may lose mount flags such as noexec: {}", mount.source(), e.getMessage());
+        }
+        return new OciMount(mount.destination(), mount.type(), mount.source(), List.copyOf(options));
     }
 
     private static void checkPropagation(Path source, String propagation) {

@@ -319,9 +319,17 @@ final class ContainerExitTest {
         Resources limited =
                 Resources.newBuilder().setCpuPeriod(100_000).setCpuQuota(50_000).build();
         Container container = engine.startSleeper(
-                HostConfig.newBuilder().setResources(limited).build());
+                HostConfig.newBuilder().setRuntime("runc").setResources(limited).build());
         assertThat(quota(container)).isEqualTo("50000");
         container.update(limited.toBuilder().setCpuQuota(-1).build(), null);
+        assertThat(quota(container)).isIn("-1", "max");
+    }
+
+    @Test
+    void startsWithUnlimitedResources() throws Exception {
+        Container container = engine.startSleeper(HostConfig.newBuilder()
+                .setResources(Resources.newBuilder().setCpuQuota(-1).setPidsLimit(-1))
+                .build());
         assertThat(quota(container)).isIn("-1", "max");
     }
 

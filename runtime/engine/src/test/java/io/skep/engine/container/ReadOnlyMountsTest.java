@@ -3,6 +3,7 @@ package io.skep.engine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Mount;
@@ -122,6 +123,30 @@ final class ReadOnlyMountsTest {
             assertThat(run(host, write("/p/new /p/below/new"))).containsExactly("refused", submount);
         } finally {
             LinuxFiles.unmount(below, LinuxFiles.MNT_DETACH);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"crun", "runc"})
+    void keepsTheRestrictionsOfTheSource(String runtime) throws Exception {
+        Path directory = Files.createTempDirectory(engine.fixture.directory, "");
+        HostMounts.mount("tmpfs", directory, "tmpfs", List.of("nosuid", "nodev", "noexec"));
+        try {
+            Path file = Files.createFile(directory.resolve("file"));
+            HostConfig.Builder host = HostConfig.newBuilder()
+                    .setRuntime(runtime)
+                    .addAllBinds(List.of(directory + ":/m1", directory + ":/m2:ro", file + ":/m3:ro"));
+            String options = "grep -o ' /m. tmpfs r[ow],[a-z,]*relatime' /proc/mounts";
+            assertThat(run(host, options))
+                    .containsExactly(
+                            "/m1 tmpfs rw,nosuid,nodev,noexec,relatime",
+                            "/m2 tmpfs ro,nosuid,nodev,noexec,relatime",
+                            "/m3 tmpfs ro,nosuid,nodev,noexec,relatime");
+
+            HostMounts.mount("", directory, "", List.of("remount", "bind", "ro"));
+            assertThat(run(host, write("/m1/new"))).containsExactly("refused");
+        } finally {
+            LinuxFiles.unmount(directory, LinuxFiles.MNT_DETACH);
         }
     }
 

@@ -16,7 +16,7 @@ import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.TmpfsOptions;
 import io.skep.engine.record.Volume;
 import io.skep.engine.record.VolumeOptions;
-import io.skep.engine.volume.VolumeMounts;
+import io.skep.engine.runtime.RecursiveReadOnly;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.LinuxFiles;
 import java.io.ByteArrayInputStream;
@@ -334,9 +334,9 @@ final class VolumesTest {
 
     @Test
     void readOnlyBindIsRecursive() throws Exception {
-        assertThat(VolumeMounts.supportsRecursiveReadOnly("5.10.0-8-amd64")).isFalse();
-        assertThat(VolumeMounts.supportsRecursiveReadOnly("5.12.0")).isTrue();
-        assertThat(VolumeMounts.supportsRecursiveReadOnly("6.1.0-40-arm64")).isTrue();
+        assertThat(RecursiveReadOnly.isInKernel("5.10.0-8-amd64")).isFalse();
+        assertThat(RecursiveReadOnly.isInKernel("5.12.0")).isTrue();
+        assertThat(RecursiveReadOnly.isInKernel("6.1.0-40-arm64")).isTrue();
         Path directory = Files.createDirectories(engine.fixture.directory.resolve("protected"));
         Path below = Files.createDirectory(directory.resolve("below"));
         LinuxFiles.mount("below", below, "tmpfs", 0, "");

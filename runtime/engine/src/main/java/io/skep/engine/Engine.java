@@ -36,6 +36,8 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.runtime.AppArmor;
 import io.skep.engine.runtime.CgroupParent;
 import io.skep.engine.runtime.HostFeatures;
+import io.skep.engine.runtime.RuntimeChoice;
+import io.skep.engine.runtime.RuntimeProbe;
 import io.skep.engine.runtime.RuntimeVersion;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
@@ -147,7 +149,7 @@ public final class Engine implements AutoCloseable {
     private volatile ImagePeers peers = ImagePeers.NONE;
     private final HostFeatures host = HostFeatures.probe();
     private volatile VersionResponse version = VersionResponse.getDefaultInstance();
-    private volatile RuntimeVersion runtimeVersion = new RuntimeVersion("", "", "");
+    private volatile Optional<String> runtimeWarning = Optional.empty();
     private volatile RuntimeVersion initVersion = new RuntimeVersion("", "", "");
     private final CompletableFuture<Components> started = new CompletableFuture<>();
 
@@ -241,7 +243,6 @@ public final class Engine implements AutoCloseable {
             // Overlaps with containerd's startup.
             Runtimes usable = usableRuntimes();
             runtimes = usable;
-            runtimeVersion = RuntimeVersion.of(usable.paths().getOrDefault(usable.defaultName(), ""));
             awaitContainerd(opened.containerd());
             Components made = assemble(usable, opened);
             made.volumes().retainMounts(made.containers().supposedToRun()::contains);
@@ -268,10 +269,14 @@ public final class Engine implements AutoCloseable {
     }
 
     private Runtimes usableRuntimes() throws InterruptedException {
-        Runtimes usable = runtimes.checkedAgainst(host);
-        return settings.defaultRuntime().isEmpty()
-                ? usable.preferringCrun(settings.dataRoot().resolve("engine").resolve("trial"), cgroupParent.path())
-                : usable;
+        RuntimeChoice choice = RuntimeChoice.of(
+                runtimes,
+                !settings.defaultRuntime().isEmpty(),
+                host,
+                new RuntimeProbe(settings.execRoot().resolve("probe"), cgroupParent.path(), host));
+        runtimeWarning = choice.warning();
+        runtimeWarning.ifPresent(LOG::warn);
+        return choice.runtimes();
     }
 
     private void awaitContainerd(Containerd containerd) throws IOException, InterruptedException {
@@ -580,6 +585,7 @@ public final class Engine implements AutoCloseable {
     /** Describes the engine without waiting for it to start; some fields are empty until then. */
     public EngineDescription description() {
         Components now = started.isDone() && !started.isCompletedExceptionally() ? started.join() : null;
+        RuntimeVersion runtimeVersion = runtimes.version("");
         return new EngineDescription(
                 now != null,
                 socket,
@@ -605,6 +611,7 @@ public final class Engine implements AutoCloseable {
 
     private List<String> warnings(@Nullable Components now) {
         List<String> warnings = new ArrayList<>(host.controllers().warnings());
+        runtimeWarning.ifPresent(warning -> warnings.add("WARNING: " + warning));
         KernelVersion.warning().ifPresent(warning -> warnings.add("WARNING: " + warning));
         if (now != null && !now.networks().warning().isEmpty()) {
             warnings.add("WARNING: " + now.networks().warning());

@@ -21,10 +21,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks that a host meets Skep's requirements. Read-only; needs no running daemon. */
+/** Checks that a host meets Skep's requirements. Changes nothing; needs no running daemon. */
 public final class Doctor {
     private static final List<Feature> REQUIRED = List.of(
             new Feature("overlay", "CONFIG_OVERLAY_FS"),
@@ -165,8 +166,12 @@ public final class Doctor {
                 "add cgroup_enable=memory cgroup_memory=1 " + place + " and reboot");
     }
 
-    /** Checks the binaries that the engine runs. */
-    public List<DoctorFinding> binaries() {
+    /**
+     * Checks the binaries that the engine runs.
+     *
+     * @param testRuntime called if a runtime is installed
+     */
+    public List<DoctorFinding> binaries(Supplier<DoctorFinding> testRuntime) {
         List<DoctorFinding> findings = new ArrayList<>();
         Configuration.Engine engine = configuration.engine();
         if (!engine.containerd().isEmpty()) {
@@ -182,12 +187,13 @@ public final class Doctor {
             findings.add(binary("containerd", List.of("containerd"), "containerd"));
         }
         String normal = engine.defaultRuntime();
-        findings.add(binary(
+        DoctorFinding installed = binary(
                 "runtime",
                 normal.isEmpty()
                         ? List.of("crun", "runc")
                         : List.of(engine.runtimes().getOrDefault(normal, normal).split(" ", 2)[0]),
-                "crun"));
+                "crun");
+        findings.add(installed.level() == DoctorFinding.Level.OK ? testRuntime.get() : installed);
         findings.add(binary("nftables", List.of("nft"), "nftables"));
         return findings;
     }

@@ -156,7 +156,7 @@ public final class DoctorCommand implements Callable<Integer> {
             if (configuration.engine().enabled()) {
                 findings.addAll(doctor.kernel());
                 findings.add(doctor.memory());
-                findings.addAll(doctor.binaries());
+                findings.addAll(doctor.binaries(() -> RuntimeFinding.of(configuration.engine())));
                 findings.add(Doctor.init(InitPrograms.find()));
                 findings.addAll(doctor.idleContainerd());
             }

@@ -140,11 +140,11 @@ class DoctorTest {
 
     @Test
     void missingBinaryNamesItsPackage() throws IOException {
-        assertThat(doctor("containerd", "runc").binaries())
+        assertThat(doctor("containerd", "runc").binaries(() -> DoctorFinding.ok("runtime", "tested")))
                 .extracting(DoctorFinding::toString)
                 .containsExactly(
                         "OK    containerd    containerd",
-                        "OK    runtime       runc",
+                        "OK    runtime       tested",
                         "FAIL  nftables      nft is not installed: apt install nftables, or set engine to none for a"
                                 + " manager that runs no tasks");
     }

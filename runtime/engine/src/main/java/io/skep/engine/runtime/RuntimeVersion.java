@@ -75,7 +75,7 @@ public record RuntimeVersion(String name, String version, String commit) {
     }
 
     /** Kills the descendants too, because a runtime may be a wrapper script. */
-    private static void kill(Process process) {
+    static void kill(Process process) {
         List<ProcessHandle> descendants =
                 process.isAlive() ? process.descendants().toList() : List.of();
         process.destroyForcibly();

@@ -5,7 +5,6 @@ import io.skep.common.EngineException;
 import io.skep.containerd.containers.Container;
 import io.skep.containerd.runc.Options;
 import io.skep.engine.device.NvidiaRuntime;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,8 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The configured OCI runtimes, such as runc and crun, and their options for containerd's shim.
@@ -22,27 +19,31 @@ import org.slf4j.LoggerFactory;
  * @param paths of the binaries, by runtime name
  * @param defaultName name of the default runtime
  * @param incompatible names of the runtimes that do not work on this host
- * @param readOnly the support for recursive read-only mounts, by runtime name
+ * @param support by runtime name; empty until {@link #checkedAgainst}
  * @param callTimeout time limit for one runtime call, after which the runtime is killed
  */
 public record Runtimes(
         Map<String, String> paths,
         String defaultName,
         Set<String> incompatible,
-        Map<String, RecursiveReadOnly> readOnly,
+        Map<String, Support> support,
         Duration callTimeout) {
     /** Longer than any call takes on a slow, busy host. */
     public static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Runtimes.class);
     private static final String SHIM = "io.containerd.runc.v2";
     static final String RUNC = "runc";
     static final String CRUN = "crun";
 
+    /** What a runtime reports about itself. */
+    public record Support(RuntimeVersion version, RecursiveReadOnly readOnly) {
+        private static final Support UNKNOWN = new Support(new RuntimeVersion("", "", ""), RecursiveReadOnly.NONE);
+    }
+
     public Runtimes {
         paths = Map.copyOf(paths);
         incompatible = Set.copyOf(incompatible);
-        readOnly = Map.copyOf(readOnly);
+        support = Map.copyOf(support);
         if (!paths.containsKey(defaultName)) {
             throw EngineException.invalid("invalid default runtime \"" + defaultName + "\": expected one of "
                     + new TreeMap<>(paths).keySet());
@@ -70,39 +71,22 @@ public record Runtimes(
     /** Returns a copy that knows what each runtime supports, and which are incompatible with the host. */
     public Runtimes checkedAgainst(HostFeatures host) throws InterruptedException {
         Set<String> unusable = new HashSet<>();
-        Map<String, RecursiveReadOnly> supported = new HashMap<>();
+        Map<String, Support> found = new HashMap<>();
         for (Map.Entry<String, String> each : paths.entrySet()) {
             RuntimeVersion version = RuntimeVersion.of(each.getValue());
-            supported.put(each.getKey(), RecursiveReadOnly.of(each.getValue(), version));
+            found.put(each.getKey(), new Support(version, RecursiveReadOnly.of(each.getValue(), version)));
             if (host.mixedCgroups() && version.name().equals(CRUN)) {
                 unusable.add(each.getKey());
-                if (each.getKey().equals(defaultName)) {
-                    LOG.warn(incompatibilityMessage(defaultName));
-                }
             }
         }
-        return new Runtimes(paths, defaultName, unusable, supported, callTimeout);
+        return new Runtimes(paths, defaultName, unusable, found, callTimeout);
     }
 
-    /**
-     * Returns a copy with crun as the default if it works on this host, because it starts a container with a quarter
-     * less CPU than runc.
-     *
-     * @param directory created for the probe and deleted afterwards
-     * @param controlGroupParent the parent cgroup of containers
-     */
-    public Runtimes preferringCrun(Path directory, String controlGroupParent) throws InterruptedException {
-        String program = paths.get(CRUN);
-        if (program == null
-                || defaultName.equals(CRUN)
-                || incompatible.contains(CRUN)
-                || !RuntimeProbe.succeeds(program, directory, controlGroupParent)) {
-            return this;
-        }
-        return new Runtimes(paths, CRUN, incompatible, readOnly, callTimeout);
+    Runtimes withDefault(String name) {
+        return new Runtimes(paths, name, incompatible, support, callTimeout);
     }
 
-    private static String incompatibilityMessage(String name) {
+    static String incompatibilityMessage(String name) {
         return "runtime " + name + " does not support this host's hybrid cgroup v1 and v2 hierarchy"
                 + " (/sys/fs/cgroup/unified/cgroup.controllers is not empty): use runc, or boot with"
                 + " the kernel option systemd.unified_cgroup_hierarchy=1";
@@ -119,7 +103,11 @@ public record Runtimes(
 
     /** Returns a runtime's support for recursive read-only mounts. */
     public RecursiveReadOnly readOnly(String name) {
-        return readOnly.getOrDefault(resolve(name), RecursiveReadOnly.NONE);
+        return support.getOrDefault(resolve(name), Support.UNKNOWN).readOnly();
+    }
+
+    public RuntimeVersion version(String name) {
+        return support.getOrDefault(resolve(name), Support.UNKNOWN).version();
     }
 
     /** Rejects an unknown or incompatible runtime. */

@@ -549,15 +549,9 @@ final class HostConfigTest {
     }
 
     @Test
-    void alternativeRuntimeWorksOrReportsWhyNot() throws Exception {
-        HostConfig.Builder host = host().setRuntime("crun");
-        if (HostFeatures.probe().mixedCgroups()) {
-            assertThatThrownBy(() -> run(host, "echo ran"))
-                    .hasMessageStartingWith("runtime crun does not support this host's hybrid cgroup")
-                    .hasMessageEndingWith("systemd.unified_cgroup_hierarchy=1");
-        } else {
-            assertThat(run(host, "echo ran")).containsExactly("ran");
-        }
+    void runsWithTheRequestedRuntime() throws Exception {
+        assertThat(run(host().setRuntime("runc"), "echo ran")).containsExactly("ran");
+        assertThat(run(host().setRuntime("crun"), "echo ran")).containsExactly("ran");
     }
 
     @Test
@@ -572,18 +566,6 @@ final class HostConfigTest {
         assertThat(Runtimes.of(configured, "", program -> false).defaultName()).isEqualTo("runc");
         assertThatThrownBy(() -> Runtimes.of(configured, "crun", "runc"::equals))
                 .hasMessageContaining("invalid default runtime \"crun\": expected one of [runc]");
-    }
-
-    @Test
-    void prefersCrunWhereItWorks() throws Exception {
-        Path trial = engine.fixture.directory.resolve("trial");
-        // Substitutes for crun, which may not work on the test host.
-        for (String program : List.of("runc", "false")) {
-            Runtimes installed = Runtimes.of(Map.of("runc", "runc", "crun", program), "", any -> true);
-            assertThat(installed.preferringCrun(trial, "/skep-test").defaultName())
-                    .isEqualTo(program.equals("runc") ? "crun" : "runc");
-            assertThat(trial).doesNotExist();
-        }
     }
 
     @Test

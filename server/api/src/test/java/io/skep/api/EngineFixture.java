@@ -52,7 +52,7 @@ public final class EngineFixture implements AutoCloseable {
                 directory.resolve("run"),
                 "",
                 Map.of("runc", "runc"),
-                "runc",
+                "crun",
                 cgroupParent,
                 RegistrySettings.DEFAULT,
                 NetworkSettings.DEFAULT,

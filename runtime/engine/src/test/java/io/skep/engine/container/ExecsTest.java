@@ -251,7 +251,7 @@ final class ExecsTest {
         assertThatThrownBy(() -> missing.start(0, 0))
                 .isInstanceOfSatisfying(
                         EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.INVALID))
-                .hasMessageContaining("exec: \"nosuch\": executable file not found in $PATH");
+                .hasMessageContaining("executable file `nosuch` not found in $PATH");
         assertThat(missing.inspect().getExitCode()).isEqualTo(127);
         Exec directory = engine.instance.execs.create(container, command("/etc").build());
         assertThatThrownBy(() -> directory.start(0, 0)).isInstanceOf(EngineException.class);

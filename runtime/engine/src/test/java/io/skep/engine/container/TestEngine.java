@@ -75,7 +75,7 @@ public final class TestEngine implements AutoCloseable {
     private final AtomicReference<@Nullable CompletableFuture<Void>> hangingDetach = new AtomicReference<>();
     final AtomicInteger failingDetaches = new AtomicInteger();
     /** The runtimes of the next engine instance. */
-    Runtimes runtimes = new Runtimes(Map.of("runc", "runc", "crun", "crun"), "runc", Runtimes.CALL_TIMEOUT);
+    Runtimes runtimes = new Runtimes(Map.of("runc", "runc", "crun", "crun"), "crun", Runtimes.CALL_TIMEOUT);
 
     /** The host as the next engine finds it. */
     HostFeatures host = HostFeatures.probe();

@@ -357,7 +357,7 @@ class DockerContainersTest {
                             "{{with .HostConfig}}{{.Runtime}} {{.MemorySwap}} {{.MemorySwappiness}} {{json .Ulimits}}"
                                     + " {{index .ReadonlyPaths 0}} {{len .MaskedPaths}} {{.Links}}{{end}}",
                             "shown"))
-                    .isEqualTo("runc 134217728 <nil> [] /proc/bus 12 [/db:/shown/data]\n");
+                    .isEqualTo("crun 134217728 <nil> [] /proc/bus 12 [/db:/shown/data]\n");
             assertThat(docker.ok("inspect", "-f", "{{.HostConfig.CgroupnsMode}}", "shown"))
                     .isEqualTo(Files.exists(Path.of("/sys/fs/cgroup/cgroup.controllers")) ? "private\n" : "host\n");
             assertThat(docker.ok("inspect", "-f", "{{.NetworkSettings.SandboxID}}", "shown"))
@@ -406,7 +406,7 @@ class DockerContainersTest {
                             "info",
                             "--format",
                             "{{.Containers}} {{.ContainersStopped}} {{.Images}} {{.DefaultRuntime}}"))
-                    .isEqualTo("1 1 1 runc\n");
+                    .isEqualTo("1 1 1 crun\n");
             assertThat(docker.ok("system", "df", "--format", "{{.Type}} {{.TotalCount}} {{.Active}}"))
                     .contains("Images 1 1", "Containers 1 0");
         } finally {

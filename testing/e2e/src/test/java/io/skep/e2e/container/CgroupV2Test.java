@@ -11,8 +11,9 @@ import io.skep.e2e.lab.Shell;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests Skep on a host with only cgroup v2. If this machine uses cgroup v1, the test host has no controllers, like a
@@ -31,13 +32,17 @@ class CgroupV2Test {
         lab.close();
     }
 
-    @Test
-    void appliesAvailableResourceLimits() {
-        LabHost host = lab.add(1);
-        host.startWithContainers(List.of("bash", "-c", ONLY_UNIFIED, "bash"));
+    @ParameterizedTest
+    @ValueSource(strings = {"runc", "crun"})
+    void appliesAvailableResourceLimits(String runtime) {
+        // With cgroup v2, Debian 12's crun needs CAP_SYS_RESOURCE, which a test machine may lack.
+        LabHost host = runtime.equals("crun") ? lab.addNewerDebian(1) : lab.add(1);
+        host.startWithContainers(List.of("bash", "-c", ONLY_UNIFIED, "bash"), "--default-runtime=" + runtime);
         host.load(lab.image());
-        assertThat(host.docker("info", "--format", "{{.CgroupVersion}}").expect())
-                .isEqualTo("2");
+        assertThat(host.docker("info", "--format", "{{.CgroupVersion}} {{.DefaultRuntime}}")
+                        .expect())
+                .isEqualTo("2 " + runtime);
+        assertThat(host.docker("info", "--format", "{{.Warnings}}").expect()).doesNotContain("failed its check");
 
         Shell.Result run = host.docker(
                 "run",

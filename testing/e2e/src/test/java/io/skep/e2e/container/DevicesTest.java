@@ -91,7 +91,8 @@ class DevicesTest {
         }
         List<String> offline = List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1");
         manager.startWithContainers(offline);
-        worker.startWithContainers(offline);
+        // One node for each runtime.
+        worker.startWithContainers(offline, "--default-runtime=runc");
         docker.start(EngineKind.DOCKER);
         lab.hosts().forEach(host -> host.load(lab.image()));
         swarm.init(manager);

@@ -29,12 +29,6 @@ class ProcessViewTest {
     private static final String TOOL =
             Path.of(System.getProperty("skep.home"), "bin/lib/process-view").toString();
 
-    /** As systemd mounts /run. crun rejects a hybrid cgroup hierarchy. */
-    private static final String PREPARE = """
-            mount -o remount,bind,nosuid,nodev,noexec /run
-            ! mountpoint -q /sys/fs/cgroup/unified || umount /sys/fs/cgroup/unified
-            """;
-
     /** Under nohup, runc passes the ignored SIGHUP on to some containers of either engine. */
     private static final String DEFAULT_HANGUP = "--default-signal=HUP";
 
@@ -50,8 +44,7 @@ class ProcessViewTest {
     void aProcessSeesTheSameAsInDocker(String runtime) {
         LabHost docker = lab.addNewerDocker(1);
         LabHost skep = lab.addNewerDebian(2);
-        lab.hosts().forEach(host -> host.exec("sh", "-ec", PREPARE).expect());
-        String[] flags = {"--add-runtime=crun=/usr/libexec/crun", "--default-runtime=" + runtime};
+        String[] flags = {"--add-runtime=crun=/usr/bin/crun", "--default-runtime=" + runtime};
 
         CompletableFuture<String> expected = CompletableFuture.supplyAsync(() -> {
             docker.start(List.of("env", DEFAULT_HANGUP), EngineKind.DOCKER, flags);

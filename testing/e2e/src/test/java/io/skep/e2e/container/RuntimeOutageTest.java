@@ -30,7 +30,8 @@ class RuntimeOutageTest {
     @Test
     void onlyDeadTasksAreReplaced() {
         for (LabHost host : List.of(manager, worker)) {
-            host.startWithContainers();
+            // Most classes use crun.
+            host.startWithContainers("--default-runtime=runc");
             host.load(lab.image());
         }
         swarm.init(manager);

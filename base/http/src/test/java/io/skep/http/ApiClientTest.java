@@ -59,6 +59,23 @@ class ApiClientTest {
     }
 
     @Test
+    void waitingForASettingWarnsButNeverFails() {
+        ApiClient api = client(Duration.ZERO);
+        firstResponse = response(
+                200,
+                "{'Pending':[{'Node':'a','Reason':'x'},{'Node':'b','Reason':'y'},{'Node':'c','Reason':'x'}]}"
+                        .replace('\'', '"'));
+        assertThat(PendingSettings.await(api, "proxy"))
+                .containsExactly("the change is pending on a, c: x", "the change is pending on b: y");
+        firstResponse = response(404, "page not found");
+        assertThat(PendingSettings.await(api, "proxy")).isEmpty();
+        firstResponse = response(503, "no leader");
+        assertThat(PendingSettings.await(api, "proxy"))
+                .containsExactly(
+                        "the change is stored, but waiting for the nodes failed: GET /skep/pending/proxy: no leader");
+    }
+
+    @Test
     void closesEachConnectionIfNoneMayBeIdle() throws IOException {
         ApiClient api = client(Duration.ZERO);
         api.send(ApiRequest.post("/a", Map.of("Name", "é")).withRegistryAuth("login"));

@@ -45,11 +45,14 @@ import io.skep.common.ApiVersion;
 import io.skep.common.Timings;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.ClusterSetting;
+import io.skep.node.SettingChecks.Progress;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RegistryReplicator;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
 import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
 import io.skep.wire.Registry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -150,6 +153,22 @@ public final class ApiServer implements AutoCloseable {
         IoHandlerFactory transport = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("api-io", true), transport);
         var _ = group.scheduleWithFixedDelay(this::followCluster, 0, FOLLOW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        node.settingChecks().add(ClusterSetting.ACCESS, this::applyAccess);
+        node.settingChecks().add(ClusterSetting.REGISTRY, this::applyRegistry);
+    }
+
+    private Progress applyAccess(Cluster wanted) {
+        if (!node.access().equals(wanted.getAccess())) {
+            return Progress.NOT_APPLIED;
+        }
+        closeStaleConnections();
+        return Progress.finished(scoped.update());
+    }
+
+    private Progress applyRegistry(Cluster wanted) {
+        return registrySettings().equals(wanted.getRegistry())
+                ? Progress.finished(registryListener.update())
+                : Progress.NOT_APPLIED;
     }
 
     /** A client's next command may connect to the port or socket that its request has just enabled. */

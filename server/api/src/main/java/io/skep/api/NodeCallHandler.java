@@ -17,6 +17,7 @@ import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
 import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.LocalUsageEndpoint;
+import io.skep.api.system.SettingProgressEndpoints;
 import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
@@ -89,6 +90,9 @@ public final class NodeCallHandler {
         String client = first.getRegistryClientId();
         if (!client.isEmpty()) {
             return Routes.registryFor(client, self, engineProvider);
+        }
+        if (first.getUri().startsWith(SettingProgressEndpoints.PATH)) {
+            return SettingProgressEndpoints.forManagers(self.settingChecks());
         }
         return first.getUri().startsWith(FileTreePeers.PATH)
                 ? new FileTreeNodeEndpoints(self).forManagers()

@@ -56,6 +56,7 @@ import io.skep.api.system.EventBuffer;
 import io.skep.api.system.EventEndpoints;
 import io.skep.api.system.FeatureEndpoints;
 import io.skep.api.system.NetworkCheckEndpoints;
+import io.skep.api.system.SettingProgressEndpoints;
 import io.skep.api.system.SystemEndpoints;
 import io.skep.api.system.UnsupportedEndpoints;
 import io.skep.api.system.WhyEndpoints;
@@ -97,6 +98,7 @@ public final class Routes {
                 .addTo(router);
         new FileTreeEndpoints(node, _ -> true).addTo(router);
         new FeatureEndpoints(node).addTo(router);
+        new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
         new ImageUpdateEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
@@ -156,6 +158,7 @@ public final class Routes {
                                 >= Role.OPERATOR_VALUE)
                 .addTo(router);
         new FeatureEndpoints(node).addTo(router);
+        new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
         new ImageUpdateEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);

@@ -55,8 +55,12 @@ final class ScopedSockets {
                 .collect(Collectors.toSet());
     }
 
-    /** Opens and closes sockets to match the current rules. The new ones are listening on return. */
-    synchronized void update() {
+    /**
+     * Opens and closes sockets to match the current rules. The new ones are listening on return.
+     *
+     * @return why a socket is missing; empty on success
+     */
+    synchronized String update() {
         Set<String> now = subjects();
         applied = now;
         open.entrySet().removeIf(socket -> {
@@ -66,6 +70,7 @@ final class ScopedSockets {
             var _ = socket.getValue().close();
             return true;
         });
+        String failure = "";
         for (String subject : now) {
             if (open.containsKey(subject)) {
                 continue;
@@ -77,9 +82,10 @@ final class ScopedSockets {
                 open.put(subject, opener.listen(new ListenAddress.Scoped(path, subject)));
                 LOG.info("api: listening on {} for {}", path, subject);
             } catch (IOException e) {
-                LOG.error(
-                        "api: failed to create the socket for {}; restart skepd to retry: {}", subject, e.getMessage());
+                failure = "failed to create the socket for " + subject + "; restart skepd to retry: " + e.getMessage();
+                LOG.error("api: {}", failure);
             }
         }
+        return failure;
     }
 }

@@ -4,6 +4,7 @@ import io.skep.backup.file.StateBackup;
 import io.skep.backup.state.LocalBackups;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SettingChecks;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
 import io.skep.registry.files.FileTreePeers;
@@ -28,6 +29,13 @@ public final class FakeNode implements SwarmNode {
     public volatile CountDownLatch started = new CountDownLatch(0);
 
     final List<Object> requests = new ArrayList<>();
+
+    private final SettingChecks settingChecks = new SettingChecks();
+
+    @Override
+    public SettingChecks settingChecks() {
+        return settingChecks;
+    }
 
     public void manage(ClusterAccess access, String nodeId, String address) {
         cluster = access;

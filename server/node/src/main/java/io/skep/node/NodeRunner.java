@@ -23,6 +23,7 @@ import io.skep.manager.ManagerSettings.Start;
 import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.node.SwarmDirectory.Setup;
 import io.skep.node.SwarmException.Kind;
+import io.skep.proxy.NodeProxy;
 import io.skep.registry.RemoteRegistry;
 import io.skep.registry.files.FileTreePeers;
 import io.skep.registry.files.FileTreeStore;
@@ -107,6 +108,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     private final AccessRulesFile rules;
     private final @Nullable DockerRegistryRelay dockerRelay;
     private final ManagerFileTrees fileTrees;
+    private final SettingChecks settingChecks = new SettingChecks();
     private final SecureRandom random = new SecureRandom();
     private final ReentrantLock commands = new ReentrantLock();
     private volatile Phase phase = new Phase.Inactive("");
@@ -121,6 +123,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.dockerRelay = settings.dockerDataRoot()
                 .map(root -> new DockerRegistryRelay(root, settings))
                 .orElse(null);
+        NodeProxy proxy = settings.proxy();
+        if (proxy != null) {
+            settingChecks.add(
+                    ClusterSetting.PROXY,
+                    wanted -> proxy.failureOf(wanted.getProxy())
+                            .map(SettingChecks.Progress::finished)
+                            .orElse(SettingChecks.Progress.NOT_APPLIED));
+        }
     }
 
     /** Restores the node's stored membership. Returns immediately; failures appear in the status. */
@@ -237,6 +247,11 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     @Override
     public String clusterId() {
         return phase instanceof Phase.Active inside ? inside.node().clusterId() : "";
+    }
+
+    @Override
+    public SettingChecks settingChecks() {
+        return settingChecks;
     }
 
     @Override

@@ -141,6 +141,9 @@ public interface SwarmNode {
     /** Returns the access control rules that this node last received; empty if it never received any. */
     Access access();
 
+    /** Returns the checks of the parts of this daemon that apply cluster settings. */
+    SettingChecks settingChecks();
+
     /** Returns the cluster if this node is a running manager, and null otherwise. */
     @Nullable
     ClusterAccess cluster();

@@ -10,6 +10,7 @@ import io.skep.network.dns.LanClients;
 import io.skep.network.service.ProxyBackend;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -51,6 +52,9 @@ public final class NodeProxy implements AutoCloseable {
     private static final String CONFIG_FILE = "config.pb";
     private static final String BLOCKS_FILE = "blocks";
 
+    /** The last attempt to apply a configuration. Its failure is empty if HAProxy runs or has stopped as wanted. */
+    private record Attempt(ProxySettings settings, String failure) {}
+
     private final String program;
     private final Path directory;
     private final List<Subnet> lanClients;
@@ -64,6 +68,7 @@ public final class NodeProxy implements AutoCloseable {
     private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
     private volatile @Nullable Thread thread;
     private volatile boolean serving;
+    private volatile @Nullable Attempt attempt = new Attempt(OFF.getSettings(), "");
     private boolean closed;
 
     // Only the thread uses these, once it has started.
@@ -98,6 +103,7 @@ public final class NodeProxy implements AutoCloseable {
         if (!Files.exists(directory)) {
             return;
         }
+        attempt = null;
         try {
             blocks = BackendBlocks.parse(Files.readString(directory.resolve(BLOCKS_FILE)));
             stored = ProxyConfig.parseFrom(Files.readAllBytes(directory.resolve(CONFIG_FILE)));
@@ -119,6 +125,13 @@ public final class NodeProxy implements AutoCloseable {
         return serving;
     }
 
+    /** Returns why these settings failed, or an empty string if they are in effect; nothing until they were tried. */
+    public Optional<String> failureOf(ProxySettings settings) {
+        ProxySettings wanted = settings.getEnabled() ? settings : OFF.getSettings();
+        Attempt last = attempt;
+        return last != null && last.settings().equals(wanted) ? Optional.of(last.failure()) : Optional.empty();
+    }
+
     /** Returns the socket to which HAProxy sends webhooks. */
     public Path webhookSocket() {
         return directory.resolve(Haproxy.CHROOT).resolve("webhook.sock");
@@ -128,6 +141,7 @@ public final class NodeProxy implements AutoCloseable {
     public synchronized void update(ProxyConfig config) {
         ProxyConfig next = config.getSettings().getEnabled() ? config : OFF;
         if (!closed && !next.equals(desired)) {
+            attempt = null;
             desired = next;
             wake();
         }
@@ -200,17 +214,25 @@ public final class NodeProxy implements AutoCloseable {
             if (config.equals(OFF)) {
                 serving = false;
                 remove();
+                attempt = new Attempt(config.getSettings(), "");
                 return true;
             }
-            report(run(config));
+            List<NodeCondition> problems = run(config);
+            report(problems);
             serving = process.pid().isPresent();
+            if (serving || !problems.isEmpty()) {
+                attempt = new Attempt(
+                        config.getSettings(), serving ? "" : problems.getFirst().message());
+            }
             return serving;
         } catch (IOException | RuntimeException e) {
             serving = false;
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            report(List.of(ProxyConditions.failed(e, directory)));
+            NodeCondition failure = ProxyConditions.failed(e, directory);
+            report(List.of(failure));
+            attempt = new Attempt(config.getSettings(), failure.message());
             return false;
         }
     }

@@ -148,10 +148,31 @@ class NodeProxyTest {
             proxy.update(config.build());
             await("port " + https + " is in use", this::problems);
             assertThat(proxy.isServing()).isFalse();
+            await(
+                    "port " + https + " is in use",
+                    () -> proxy.failureOf(config.getSettings()).orElse(""));
         }
         await("true", () -> String.valueOf(proxy.isServing()));
         await("308", () -> curl("http://a.home"));
         await("[]", () -> conditions.all().toString());
+    }
+
+    @Test
+    void reportsSettingsOnlyOnceTheyAreInEffect() throws Exception {
+        ProxySettings on = config.getSettings();
+        ProxySettings off = on.toBuilder().setEnabled(false).build();
+        assertThat(proxy.failureOf(off)).hasValue("");
+        assertThat(proxy.failureOf(on)).isEmpty();
+
+        proxy.update(config.build());
+        await("true", () -> String.valueOf(proxy.failureOf(on).isPresent()));
+        assertThat(proxy.failureOf(on)).hasValue("");
+        assertThat(curl("http://a.home")).endsWith("308");
+        assertThat(proxy.failureOf(off)).isEmpty();
+
+        proxy.turnOff();
+        await("true", () -> String.valueOf(proxy.failureOf(off).isPresent()));
+        assertThat(curl("http://a.home")).isEqualTo(FAILED);
     }
 
     @Test

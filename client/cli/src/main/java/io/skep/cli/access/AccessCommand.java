@@ -32,7 +32,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Manage role-based access control for the API.",
             "A user is the common name of a client certificate. Until you run \"skep access enable\", every certificate"
-                    + " has the admin role."
+                    + " has the admin role.",
+            DaemonClient.AWAITS_NODES
         },
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep access ls",
@@ -81,6 +82,7 @@ public final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = daemon.api().post(PATH, Map.of("Enabled", true));
+            daemon.awaitApplied("access");
             terminal.out()
                     .println("Access control is enabled. Users without a rule have no access; see \"skep access ls\".");
             return CommandLine.ExitCode.OK;
@@ -105,6 +107,7 @@ public final class AccessCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = daemon.api().post(PATH, Map.of("Enabled", false));
+            daemon.awaitApplied("access");
             terminal.out()
                     .println("Access control is disabled. Every certificate that is not revoked has the admin role.");
             return CommandLine.ExitCode.OK;
@@ -176,6 +179,7 @@ public final class AccessCommand implements Runnable {
             rule.put("Nodes", nodes);
             rule.put("Allowed", allowed);
             var _ = daemon.api().post(PATH, Map.of("Grant", rule));
+            daemon.awaitApplied("access");
             terminal.out().println("Granted" + (isEnabled() ? "." : ". It takes effect after: skep access enable"));
             return CommandLine.ExitCode.OK;
         }
@@ -223,6 +227,7 @@ public final class AccessCommand implements Runnable {
         public Integer call() throws IOException {
             Map<String, Object> rule = Map.of("Subject", "socket:" + name, "Role", role, "Stacks", stacks);
             var _ = daemon.api().post(PATH, Map.of("Grant", rule));
+            daemon.awaitApplied("access");
             String root = JsonFields.text(daemon.api().get("/info"), "DockerRootDir");
             terminal.out()
                     .println("Socket created. To mount it as /var/run/docker.sock in a service on a manager, use:");
@@ -279,6 +284,7 @@ public final class AccessCommand implements Runnable {
             } else if (subject != null) {
                 var _ = daemon.api().post(PATH, Map.of("Revoke", subject));
             }
+            daemon.awaitApplied("access");
             terminal.out().println("Revoked.");
             return CommandLine.ExitCode.OK;
         }

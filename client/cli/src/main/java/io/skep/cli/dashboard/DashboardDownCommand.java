@@ -27,6 +27,7 @@ final class DashboardDownCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         daemon.api().delete(DashboardCommand.PATH);
+        daemon.awaitApplied("proxy");
         terminal.out().println("The managers no longer serve the dashboard.");
         return CommandLine.ExitCode.OK;
     }

@@ -37,6 +37,7 @@ final class DashboardUpCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView status = daemon.api().post(DashboardCommand.PATH, Map.of("Name", name, "Public", isPublic));
+        daemon.awaitApplied("proxy");
         terminal.out()
                 .println("The dashboard's address is " + status.text("URL") + ", for "
                         + (isPublic ? "all clients." : "LAN clients only."));

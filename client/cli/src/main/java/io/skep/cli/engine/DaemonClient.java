@@ -3,6 +3,7 @@ package io.skep.cli.engine;
 import io.skep.cli.command.CommandContext;
 import io.skep.http.ApiClient;
 import io.skep.http.EngineConnection;
+import io.skep.http.PendingSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +15,10 @@ import picocli.CommandLine.Option;
 
 /** The options {@code --host} and {@code --context}, and the API client for the daemon that they select. */
 public final class DaemonClient {
+
+    /** The help text of the commands that call {@link #awaitApplied}. */
+    public static final String AWAITS_NODES =
+            "A change waits up to 30 seconds for all Skep nodes, and warns of those where it is still pending.";
 
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
@@ -71,6 +76,14 @@ public final class DaemonClient {
     public ApiClient api() {
         return new ApiClient(
                 this::connect, new ApiClient.Limits(RESPONSE_BYTES_MAX, null, Duration.ZERO), new DaemonResponses());
+    }
+
+    /**
+     * Waits until the nodes have applied a {@linkplain PendingSettings changed setting}, or warns of those that have
+     * not.
+     */
+    public void awaitApplied(String setting) {
+        PendingSettings.await(api(), setting).forEach(warning -> terminal.err().println("WARNING: " + warning));
     }
 
     /** Opens a raw connection to the API. */

@@ -11,7 +11,8 @@ import picocli.CommandLine.Mixin;
 /** {@code skep proxy down}: stops the proxy. */
 @Command(
         name = "down",
-        description = "Stop the proxy on all nodes. Its settings and certificates are kept.",
+        description = {"Stop the proxy on all nodes. Its settings and certificates are kept.", DaemonClient.AWAITS_NODES
+        },
         footer = "skep proxy down",
         mixinStandardHelpOptions = true)
 final class ProxyDownCommand implements Callable<Integer> {
@@ -27,6 +28,7 @@ final class ProxyDownCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         daemon.api().delete(ProxyCommand.PATH);
+        daemon.awaitApplied("proxy");
         terminal.out().println("The proxy is off.");
         return CommandLine.ExitCode.OK;
     }

@@ -2,6 +2,7 @@ package io.skep.cli.proxy;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,7 +19,10 @@ import picocli.CommandLine.Option;
 /** {@code skep proxy up}: starts the proxy, or changes its settings. */
 @Command(
         name = "up",
-        description = "Start the proxy on all Skep nodes, or change its settings. Omitted options keep their values.",
+        description = {
+            "Start the proxy on all Skep nodes, or change its settings. Omitted options keep their values.",
+            DaemonClient.AWAITS_NODES
+        },
         footer = "skep proxy up --lan-subnet 203.0.113.0/24",
         mixinStandardHelpOptions = true)
 final class ProxyUpCommand implements Callable<Integer> {
@@ -57,7 +61,9 @@ final class ProxyUpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ProxyStatusCommand.print(terminal.out(), daemon.api().post(ProxyCommand.PATH, request()));
+        JsonView status = daemon.api().post(ProxyCommand.PATH, request());
+        daemon.awaitApplied("proxy");
+        ProxyStatusCommand.print(terminal.out(), status);
         return CommandLine.ExitCode.OK;
     }
 

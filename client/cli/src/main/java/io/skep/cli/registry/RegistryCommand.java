@@ -55,7 +55,7 @@ public final class RegistryCommand implements Runnable {
 
     @Command(
             name = "up",
-            description = "Enable the registry, or change its settings.",
+            description = {"Enable the registry, or change its settings.", DaemonClient.AWAITS_NODES},
             footer = "skep registry up --pull-through docker.io",
             mixinStandardHelpOptions = true)
     private static final class Up implements Callable<Integer> {
@@ -92,6 +92,7 @@ public final class RegistryCommand implements Runnable {
         public Integer call() throws IOException {
             var _ = daemon.api()
                     .post(PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays, "PullThrough", upstreams));
+            daemon.awaitApplied("registry");
             String name = "localhost:" + port + "/app:1";
             terminal.out().println("The registry is enabled. To use it, run on any manager:");
             terminal.out().println("  docker build -t " + name + " . && docker push " + name);
@@ -107,7 +108,8 @@ public final class RegistryCommand implements Runnable {
 
     @Command(
             name = "down",
-            description = "Disable the registry. Its images are kept unless you pass --all.",
+            description = {"Disable the registry. Its images are kept unless you pass --all.", DaemonClient.AWAITS_NODES
+            },
             footer = "skep registry down",
             mixinStandardHelpOptions = true)
     private static final class Down implements Callable<Integer> {
@@ -126,6 +128,7 @@ public final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = daemon.api().post(PATH, Map.of("Enabled", false, "RemoveImages", all));
+            daemon.awaitApplied("registry");
             terminal.out().println("The registry is disabled" + (all ? " and its images are removed." : "."));
             return CommandLine.ExitCode.OK;
         }

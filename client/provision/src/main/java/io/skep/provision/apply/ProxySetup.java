@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
 import io.skep.http.ApiClient;
+import io.skep.http.PendingSettings;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.ProxySection;
 import io.skep.provision.plan.ClusterPlan;
@@ -37,6 +38,7 @@ final class ProxySetup {
             } else {
                 api.delete(PATH);
             }
+            PendingSettings.await(api, "proxy").forEach(warning -> progress.note("warning: proxy: " + warning));
             progress.status("cluster", "the HTTPS proxy is " + (proxy.enabled() ? "on" : "off"));
         }
         if (plan.steps().containsKey(ClusterStep.ACME)) {

@@ -5,6 +5,7 @@ import io.skep.backup.state.LocalBackups;
 import io.skep.common.NodeConditions;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SettingChecks;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
 import io.skep.registry.files.ManagerFileTrees;
@@ -42,6 +43,11 @@ public final class AuthorizedNode implements SwarmNode {
     @Override
     public Access access() {
         return node.access();
+    }
+
+    @Override
+    public SettingChecks settingChecks() {
+        return node.settingChecks();
     }
 
     @Override

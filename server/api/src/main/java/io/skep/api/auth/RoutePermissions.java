@@ -173,6 +173,7 @@ final class RoutePermissions {
                 "POST /skep/dashboard/logins",
                 "DELETE /skep/dashboard/logins/{name}",
                 "GET /skep/daemon-log",
+                "GET /skep/pending/{setting}",
                 "POST /skep/backup/state",
                 "GET /skep/backup/files",
                 "POST /skep/restore",

@@ -16,6 +16,22 @@ import java.util.Map;
 public final class NodeRequests {
     private static final int RESPONSE_BYTES_MAX = 16 << 20;
 
+    /** Signals that the node responded with an error status. */
+    public static final class RejectedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final int status;
+
+        private RejectedException(int status, String message) {
+            super(message);
+            this.status = status;
+        }
+
+        public int status() {
+            return status;
+        }
+    }
+
     private NodeRequests() {}
 
     /** Returns the body of a successful response. It has no timeout; interrupt the thread to cancel it. */
@@ -62,7 +78,8 @@ public final class NodeRequests {
             }
         } while (!answer.getEnd());
         if (status >= 300) {
-            throw new IOException(
+            throw new RejectedException(
+                    status,
                     JsonTree.read(body.toByteArray()) instanceof Map<?, ?> error
                                     && error.get("message") instanceof String message
                             ? message

@@ -43,17 +43,21 @@ public final class RegistryListener {
         return registry.getEnabled() ? registry.getPort() : 0;
     }
 
-    /** Opens, moves or closes the listener to match the current settings, and waits for that. */
-    public synchronized void update() {
+    /**
+     * Opens, moves or closes the listener to match the current settings, and waits for that.
+     *
+     * @return why that failed; empty on success
+     */
+    public synchronized String update() {
         int port = wantedPort();
         if (port == open) {
-            return;
+            return "";
         }
         closer.run();
         closer = () -> {};
         open = 0;
         if (port == 0) {
-            return;
+            return "";
         }
         try {
             Channel channel = opener.listen(port);
@@ -61,15 +65,15 @@ public final class RegistryListener {
             open = port;
             loggedFailure = "";
             LOG.info("registry: listening on localhost:{}", port);
+            return "";
         } catch (IOException e) {
-            String failure = "localhost:" + port + ": " + e.getMessage();
+            String failure = "failed to listen on localhost:" + port + ": " + e.getMessage()
+                    + "; stop the process that uses the port, or run \"skep registry up --port PORT\"";
             if (!failure.equals(loggedFailure)) {
                 loggedFailure = failure;
-                LOG.error(
-                        "registry: failed to listen on {}; stop the process that uses the port, or"
-                                + " run \"skep registry up --port PORT\"",
-                        failure);
+                LOG.error("registry: {}", failure);
             }
+            return failure;
         }
     }
 }

@@ -2,6 +2,7 @@ package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;

@@ -3,6 +3,7 @@ package io.skep.api.volume;
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.ForwardedCall;
 import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;

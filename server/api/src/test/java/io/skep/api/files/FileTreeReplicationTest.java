@@ -4,33 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.api.ApiServerTest;
-import io.skep.api.NodeCallHandler;
+import io.skep.api.InProcessNodes;
+import io.skep.api.InProcessNodes.Started;
 import io.skep.api.Routes;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
-import io.skep.common.NodeConditions;
 import io.skep.linux.AtomicFiles;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.NodeRunner;
-import io.skep.node.NodeSettings;
-import io.skep.node.SwarmNode;
-import io.skep.node.TrustedClock;
-import io.skep.wire.ClusterSpec;
 import io.skep.wire.JoinTokens;
-import io.skep.wire.NodeSpec;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -46,64 +35,40 @@ class FileTreeReplicationTest {
     @TempDir
     Path directory;
 
-    private final List<AutoCloseable> started = new ArrayList<>();
+    private final InProcessNodes nodes = new InProcessNodes();
 
-    private record Host(NodeRunner node, Router api, String address, Path files) {
+    private record Host(Started started, Router api) {
+        NodeRunner node() {
+            return started.node();
+        }
+
+        Path files() {
+            return started.root().resolve("swarm/files");
+        }
+
         ClusterAccess cluster() {
-            return Objects.requireNonNull(node.cluster());
+            return Objects.requireNonNull(node().cluster());
         }
 
         boolean has(TestTree tree) throws IOException {
-            return node.fileTrees().local().useTree(tree.id());
+            return node().fileTrees().local().useTree(tree.id());
         }
     }
 
     @AfterEach
-    void stop() throws Exception {
-        for (AutoCloseable each : started.reversed()) {
-            each.close();
-        }
+    void stop() {
+        nodes.close();
     }
 
     private Host start(String name) throws IOException {
-        Path root = Files.createDirectory(directory.resolve(name));
-        NodeConditions conditions = new NodeConditions(InstantSource.system());
-        TrustedClock clock = new TrustedClock(root.resolve("clock"), conditions);
-        NodeRunner node = new NodeRunner(new NodeSettings(
-                root,
-                "test",
-                Map::of,
-                List.of(),
-                null,
-                "no containers in this test",
-                "",
-                "",
-                List.of(),
-                "",
-                null,
-                null,
-                new NodeCallHandler(null, root)::handle,
-                Optional.empty(),
-                Duration.ZERO,
-                conditions,
-                clock,
-                Duration.ZERO));
-        started.addAll(List.of(clock, node));
-        node.start();
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return new Host(
-                    node,
-                    Routes.of(ApiServerTest.engine(root), node, new EventBuffer(), null),
-                    "127.0.0.1:" + free.getLocalPort(),
-                    root.resolve("swarm/files"));
-        }
+        Started started = nodes.start(directory.resolve(name));
+        return new Host(
+                started, Routes.of(ApiServerTest.engine(started.root()), started.node(), new EventBuffer(), null));
     }
 
     private Host join(String name, Host manager, String token) throws Exception {
         Host host = start(name);
-        host.node()
-                .join(new SwarmNode.JoinRequest(
-                        host.address(), "", "", List.of(manager.address()), token, NodeSpec.Availability.ACTIVE));
+        host.started().join(manager.started(), token);
         return host;
     }
 
@@ -119,21 +84,7 @@ class FileTreeReplicationTest {
     @Test
     void treesReachASecondManagerAtOnceAndAllOthersLater() throws Exception {
         Host first = start("first");
-        var _ = first.node()
-                .init(new SwarmNode.InitRequest(
-                        first.address(),
-                        "",
-                        "",
-                        0,
-                        false,
-                        ClusterSpec.getDefaultInstance(),
-                        false,
-                        NodeSpec.Availability.ACTIVE,
-                        List.of(),
-                        0));
-        JoinTokens tokens = Objects.requireNonNull(first.cluster().read().cluster())
-                .getRootCa()
-                .getJoinTokens();
+        JoinTokens tokens = first.started().init();
         TestTree early = new TestTree("shop", "x".repeat(1 << 20), "early");
         assertThat(early.upload(first.api())).isEqualTo(200);
         var _ = first.cluster().execute(early.keep());

@@ -1,4 +1,4 @@
-package io.skep.api.volume;
+package io.skep.api.backend;
 
 import java.time.Duration;
 import java.util.List;
@@ -10,13 +10,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /** Calls many nodes at once, with one timeout for all of them. */
-final class ParallelCalls {
+public final class ParallelCalls {
     private static final int CONCURRENT_CALLS_MAX = 32;
 
     private ParallelCalls() {}
 
     /** Returns the results in the order of the calls; empty for a call that failed or timed out. */
-    static <T> List<Optional<T>> run(List<Callable<T>> calls, Duration timeout) throws InterruptedException {
+    public static <T> List<Optional<T>> run(List<Callable<T>> calls, Duration timeout) throws InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(
                 CONCURRENT_CALLS_MAX, Thread.ofVirtual().factory());
         try {

@@ -1,0 +1,48 @@
+package io.skep.http;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.mapping;
+
+import io.skep.common.JsonView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+
+/** Waits until the nodes have applied a cluster setting that a request has just changed. */
+public final class PendingSettings {
+    /** Longer than the manager waits for a quorum and then for the nodes. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private PendingSettings() {}
+
+    /**
+     * Returns a warning for each reason why the change may not be in effect somewhere. It does not fail, because the
+     * change is stored, and the nodes apply it when they can.
+     *
+     * @param setting {@code access}, {@code proxy} or {@code registry}
+     */
+    public static List<String> await(ApiClient api, String setting) {
+        try {
+            return warnings(api.get("/skep/pending/" + setting, TIMEOUT).list("Pending"));
+        } catch (IOException e) {
+            // Skep 0.3 lacks the endpoint.
+            return e instanceof ApiStatusException rejection && rejection.status() == 404
+                    ? List.of()
+                    : List.of("the change is stored, but waiting for the nodes failed: " + e.getMessage());
+        }
+    }
+
+    private static List<String> warnings(List<JsonView> pending) {
+        return pending.stream()
+                .collect(groupingBy(
+                        each -> each.text("Reason"),
+                        LinkedHashMap::new,
+                        mapping(each -> each.text("Node"), joining(", "))))
+                .entrySet()
+                .stream()
+                .map(each -> "the change is pending on " + each.getValue() + ": " + each.getKey())
+                .toList();
+    }
+}

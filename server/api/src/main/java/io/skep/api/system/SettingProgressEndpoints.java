@@ -1,0 +1,160 @@
+package io.skep.api.system;
+
+import com.google.protobuf.ByteString;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ParallelCalls;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.json.EnumNames;
+import io.skep.common.JsonView;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.manager.ClusterAccess;
+import io.skep.node.ClusterSetting;
+import io.skep.node.SettingChecks;
+import io.skep.node.SettingChecks.Progress;
+import io.skep.node.SwarmNode;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * {@code /skep/pending/{setting}}: waits until a {@link ClusterSetting} is in effect on every Skep node, and lists the
+ * nodes where it is not. A Skep extension.
+ *
+ * <p>This is a request of its own, because a change of the access rules may close the connection that made it. The
+ * manager asks the nodes, so nothing is stored.
+ */
+public final class SettingProgressEndpoints {
+    public static final String PATH = "/skep/pending/";
+
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
+    private static final Duration LAST_CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Progress TOO_OLD = Progress.finished("the node's version of Skep cannot confirm it");
+    private static final Progress UNREACHABLE = Progress.pending("the node is not responding");
+
+    private final SwarmNode self;
+    private final Duration waitMax;
+
+    public SettingProgressEndpoints(SwarmNode self) {
+        this(self, WAIT_MAX);
+    }
+
+    public SettingProgressEndpoints(SwarmNode self, Duration waitMax) {
+        this.self = self;
+        this.waitMax = waitMax;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", PATH + "{setting}", this::pending);
+    }
+
+    /** Returns the router that tells a manager the progress of this node. */
+    public static Router forManagers(SettingChecks checks) {
+        Router router = new Router();
+        router.add("POST", PATH + "{setting}", call -> {
+            Progress progress = checks.progress(setting(call), Cluster.parseFrom(call.body()));
+            return Reply.json(JsonOut.object(out -> {
+                out.flag("Finished", progress.finished());
+                out.text("Reason", progress.reason());
+            }));
+        });
+        return router;
+    }
+
+    private static ClusterSetting setting(Call call) {
+        String name = call.path("setting");
+        return Stream.of(ClusterSetting.values())
+                .filter(setting -> EnumNames.lower(setting).equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new ApiException(404, "unknown setting \"" + name + "\": expected access, proxy or registry"));
+    }
+
+    private Reply pending(Call call) throws InterruptedException {
+        ClusterSetting setting = setting(call);
+        ClusterAccess cluster = new ClusterProvider(self).cluster();
+        List<Node> nodes = cluster.read().nodes().values().stream()
+                .sorted(Comparator.comparing(DisplayFormat::name))
+                .toList();
+        long endNanos = System.nanoTime() + waitMax.toNanos();
+        List<Optional<Progress>> results = ParallelCalls.run(
+                nodes.stream()
+                        .<Callable<Progress>>map(node -> () -> await(cluster, node.getId(), setting, endNanos))
+                        .toList(),
+                waitMax.plus(LAST_CALL_TIMEOUT));
+        List<Map.Entry<Node, String>> pending = IntStream.range(0, nodes.size())
+                .mapToObj(i -> Map.entry(
+                        nodes.get(i), results.get(i).orElse(UNREACHABLE).reason()))
+                .filter(each -> !each.getValue().isEmpty())
+                .toList();
+        return Reply.json(JsonOut.object(out -> out.array("Pending", pending, (item, each) -> {
+            item.text("Node", DisplayFormat.name(each.getKey()));
+            item.text("Reason", each.getValue());
+        })));
+    }
+
+    private Progress await(ClusterAccess cluster, String nodeId, ClusterSetting setting, long endNanos)
+            throws InterruptedException {
+        while (true) {
+            Progress progress = progress(cluster, nodeId, setting);
+            if (progress.finished() || System.nanoTime() - endNanos >= 0) {
+                return progress;
+            }
+            Thread.sleep(PAUSE);
+        }
+    }
+
+    /** Uses the latest state, because the node may have gone down and another client may have changed the setting. */
+    private Progress progress(ClusterAccess cluster, String nodeId, ClusterSetting setting)
+            throws InterruptedException {
+        ClusterState state = cluster.localState();
+        Cluster wanted = setting.extract(Lookups.requireCluster(state));
+        // A node call fails while this manager's own agent reconnects.
+        if (nodeId.equals(self.status().nodeId())) {
+            return self.settingChecks().progress(setting, wanted);
+        }
+        Node node = state.nodes().get(nodeId);
+        if (node == null || (node.hasDescription() && !NodeCapabilities.isSkep(node))) {
+            return Progress.IN_EFFECT;
+        }
+        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            return Progress.finished("the node is down");
+        }
+        if (node.hasDescription() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
+            return TOO_OLD;
+        }
+        return ask(cluster, node, setting, wanted.toByteString());
+    }
+
+    private static Progress ask(ClusterAccess cluster, Node node, ClusterSetting setting, ByteString wanted)
+            throws InterruptedException {
+        try {
+            JsonView response =
+                    JsonView.read(NodeRequests.send(cluster, node, "POST", PATH + EnumNames.lower(setting), wanted)
+                            .toByteArray());
+            return new Progress(response.flag("Finished"), response.text("Reason"));
+        } catch (NodeRequests.RejectedException e) {
+            return e.status() == 404 ? TOO_OLD : Progress.finished(String.valueOf(e.getMessage()));
+        } catch (IOException _) {
+            return UNREACHABLE;
+        }
+    }
+}

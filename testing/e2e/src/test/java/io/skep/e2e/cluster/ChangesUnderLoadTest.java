@@ -108,14 +108,14 @@ class ChangesUnderLoadTest {
         assertThat(manager.skep("secret", "rotate", "shop_key", write("new", "bad"))
                         .expectFailure())
                 .contains("service shop_web failed in task shop_web.1", "non-zero exit (3)");
-        awaitUpdate("rollback_completed");
+        swarm.awaitUpdate(lab.host(1), "shop_web", "rollback_completed");
         awaitContent("two-hello");
 
         write("key", "two");
         write("motd", "-welcome");
         deploy().expect();
         awaitContent("two-welcome");
-        awaitUpdate("completed");
+        swarm.awaitUpdate(lab.host(1), "shop_web", "completed");
     }
 
     private LabHost drain(LabHost manager) {
@@ -169,16 +169,6 @@ class ChangesUnderLoadTest {
         return lab.host(1)
                 .docker("service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "shop_web")
                 .lines();
-    }
-
-    private void awaitUpdate(String state) {
-        Await.untilEquals(
-                "the state of the update",
-                LabSwarm.SOON,
-                state,
-                () -> lab.host(1)
-                        .docker("service", "inspect", "--format", "{{with .UpdateStatus}}{{.State}}{{end}}", "shop_web")
-                        .expect());
     }
 
     private void awaitContent(String content) {

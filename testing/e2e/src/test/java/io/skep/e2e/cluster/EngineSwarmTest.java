@@ -279,11 +279,7 @@ class EngineSwarmTest {
         for (LabHost worker : swarm.workers()) {
             Await.untilEquals("nothing is left at " + worker.name(), LabSwarm.SOON, "", () -> networks(worker));
         }
-        Await.until(
-                "the network can be removed",
-                LabSwarm.SOON,
-                () -> manager.docker("network", "rm", "hive").status() == 0,
-                () -> manager.docker("network", "rm", "hive").err());
+        Await.untilSucceeds(() -> manager.docker("network", "rm", "hive"));
         assertThat(networks(manager)).isEmpty();
     }
 
@@ -320,11 +316,7 @@ class EngineSwarmTest {
             create(manager, "known", image + ":1", "--with-registry-auth", "--mode", "global");
             swarm.awaitRunning(manager, "known", 3);
             create(manager, "stranger", image + ":2", "--constraint", "node.hostname==" + worker.name());
-            Await.until(
-                    "who shows nothing gets nothing",
-                    LabSwarm.SOON,
-                    () -> refusals(manager).contains("unauthorized: no such bee"),
-                    () -> refusals(manager));
+            Await.untilContains(() -> refusals(manager), "unauthorized: no such bee");
         }
     }
 

@@ -282,11 +282,7 @@ class FaultToleranceTest {
             lab.hosts("wait", String.valueOf(i));
         }
         LabHost asked = lab.host(2);
-        Await.until(
-                "the cluster answers",
-                LabSwarm.SOON,
-                () -> asked.docker("node", "ls").status() == 0,
-                () -> asked.docker("node", "ls").toString());
+        Await.untilSucceeds(() -> asked.docker("node", "ls"));
         swarm.assertAllReady(asked);
         assertThat(asked.docker("node", "ls", "-q")
                         .expect()

@@ -184,13 +184,9 @@ class JobsAndStartOrderTest {
         lab.losePower(lab.hosts());
         Files.delete(shared.resolve("order"));
         List.of(first, second).parallelStream().forEach(JobsAndStartOrderTest::boot);
-        Await.until(
-                "the app waits for the database",
-                LabSwarm.SOON,
-                () -> first.docker("stack", "ps", "--no-trunc", "shop")
-                        .out()
-                        .contains("waiting for service shop_db to become healthy"),
-                () -> first.docker("stack", "ps", "--no-trunc", "shop").out());
+        Await.untilPrints(
+                () -> first.docker("stack", "ps", "--no-trunc", "shop"),
+                "waiting for service shop_db to become healthy");
         assertThat(swarm.runningTasks(first, "shop_db")).as("the stored status").hasSize(1);
         assertThat(first.skep("why", "shop_app").out()).contains("its node has not confirmed yet that it still runs");
 

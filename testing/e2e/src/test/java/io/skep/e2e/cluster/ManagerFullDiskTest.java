@@ -37,7 +37,7 @@ class ManagerFullDiskTest {
         swarm.init(first);
         swarm.join(second, "manager");
         swarm.join(full, "manager");
-        awaitStatus("3/3 managers reachable");
+        Await.untilPrints(() -> first.skep("status"), "3/3 managers reachable");
         String filler = full.directory() + "/data/filler";
         String config =
                 Files.write(lab.state().resolve("config"), new byte[100_000]).toString();
@@ -48,21 +48,13 @@ class ManagerFullDiskTest {
                 filler);
 
         first.docker("config", "create", "elsewhere", config).expect();
-        awaitStatus("cannot write its Raft log");
-        awaitStatus("2/3 managers reachable");
+        Await.untilPrints(() -> first.skep("status"), "cannot write its Raft log");
+        Await.untilPrints(() -> first.skep("status"), "2/3 managers reachable");
         full.docker("config", "create", "here", config).expect();
         assertThat(full.docker("config", "ls", "--format", "{{.Name}}").lines())
                 .containsExactlyInAnyOrder("elsewhere", "here");
 
         full.exec("rm", filler + "1M", filler + "1K").expect();
-        awaitStatus("3/3 managers reachable");
-    }
-
-    private void awaitStatus(String text) {
-        Await.until(
-                "the status says " + text,
-                LabSwarm.SOON.multipliedBy(2),
-                () -> first.skep("status").out().contains(text),
-                () -> first.skep("status").out());
+        Await.untilPrints(() -> first.skep("status"), "3/3 managers reachable");
     }
 }

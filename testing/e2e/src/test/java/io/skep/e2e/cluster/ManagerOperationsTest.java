@@ -121,11 +121,7 @@ class ManagerOperationsTest {
                 () -> nodes(lab.host(1)).toString());
         // As in Docker, a manager that left by force keeps its role, and must be demoted before it is removed.
         lab.host(1).docker("node", "demote", left);
-        Await.until(
-                "the node is removed",
-                LabSwarm.SOON,
-                () -> lab.host(1).docker("node", "rm", "--force", left).status() == 0,
-                () -> lab.host(1).docker("node", "rm", "--force", left).err());
+        Await.untilSucceeds(() -> lab.host(1).docker("node", "rm", "--force", left));
         join(third, "manager");
         Await.untilEquals("there are three managers", LabSwarm.SOON, "Reachable", () -> manager(third, third));
     }

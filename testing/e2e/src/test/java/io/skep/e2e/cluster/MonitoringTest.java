@@ -14,12 +14,10 @@ import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
@@ -131,17 +129,6 @@ class MonitoringTest {
                 expression, LabSwarm.SOON, () -> !prometheus.query(expression).isEmpty(), () -> metrics(manager));
     }
 
-    private Shell.Result awaitSkep(Predicate<String> output, String... arguments) {
-        List<Shell.Result> results = new ArrayList<>();
-        Await.until(
-                "the output of skep " + arguments[0],
-                LabSwarm.SOON,
-                () -> results.add(manager.skep(arguments))
-                        && output.test(results.getLast().out()),
-                () -> results.getLast().toString());
-        return results.getLast();
-    }
-
     @Test
     @Order(1)
     void promtoolAcceptsTheConfigurationTheRulesAndTheMetrics() throws IOException {
@@ -243,8 +230,11 @@ class MonitoringTest {
     @Order(5)
     void topShowsHostsAndServices() {
         String measured = "(?s).*" + manager.name() + " +\\d+% +[\\d.]+ / \\d+ +\\d+% .*? 48°C.*";
-        String top = awaitSkep(out -> out.matches(measured) && !out.contains("not "), "top")
-                .out();
+        String top = Await.untilMatches(
+                "all nodes are measured",
+                LabSwarm.SOON,
+                () -> manager.skep("top").out(),
+                out -> out.matches(measured) && !out.contains("not "));
 
         assertThat(top)
                 .containsPattern(docker.name() + " .* runs Docker Engine")
@@ -288,7 +278,7 @@ class MonitoringTest {
     void withoutTheOptInAManagerExposesNoNames() {
         swarm.awaitRunning(manager, "shop_db", 1);
         manager.docker("node", "promote", worker.name()).expect();
-        awaitSkep(out -> out.contains("ok, 2/2 managers reachable"), "status");
+        Await.untilPrints(() -> manager.skep("status"), "ok, 2/2 managers reachable");
         String id = manager.docker("service", "inspect", "--format={{.ID}}", "shop_db")
                 .expect();
         awaitSeries("skep_service_running_replicas{service=\"\", service_id=\"" + id + "\"} == 1");

@@ -88,14 +88,6 @@ class NodeIdentityTest {
         return host.docker("info", "--format", "{{.Warnings}}").expect();
     }
 
-    private static void awaitWarning(LabHost host, String text) {
-        Await.until(
-                host.name() + " warns of " + text,
-                LabSwarm.SOON,
-                () -> warnings(host).contains(text),
-                () -> warnings(host));
-    }
-
     @Test
     @Order(1)
     void aWorkerFollowsItsAddressAndKeepsItsTask() {
@@ -139,7 +131,7 @@ class NodeIdentityTest {
         clone.startWithContainers();
 
         for (LabHost host : List.of(clone, manager)) {
-            awaitWarning(host, "duplicate node identity");
+            Await.untilContains(() -> warnings(host), "duplicate node identity");
             assertThat(warnings(host)).contains("host at " + clone.address(), "connected from " + worker.address());
         }
         assertThat(inspect(worker, "{{.Status.State}} {{.Status.Addr}}")).isEqualTo("ready " + worker.address());

@@ -19,13 +19,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Drives a real Chromium through WebDriver over plain HTTP. It uses only the keyboard. */
@@ -80,19 +78,11 @@ final class Browser implements AutoCloseable {
      *
      * @param profile the directory for all that the browser writes
      */
-    static Browser on(LabHost host, Path profile, String... flags) throws IOException {
+    Browser(LabHost host, Path profile, String... moreFlags) throws IOException {
         Path launcher = Files.writeString(
                 profile.resolve("chromium"),
                 "#!/bin/sh\nexec nsenter --net=/run/netns/" + host.name() + " chromium \"$@\"\n");
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
-        return new Browser(
-                profile,
-                Map.of("binary", launcher.toString()),
-                Stream.concat(Stream.of("--remote-debugging-pipe"), Stream.of(flags))
-                        .toList());
-    }
-
-    private Browser(Path profile, Map<String, String> moreOptions, List<String> moreFlags) throws IOException {
         driver = new ProcessBuilder("chromedriver", "--port=0")
                 .redirectErrorStream(true)
                 .start();
@@ -104,10 +94,10 @@ final class Browser implements AutoCloseable {
         }
         String server = "http://127.0.0.1:" + port.group(1) + "/session";
         List<String> flags = new ArrayList<>(FLAGS);
-        flags.addAll(moreFlags);
+        flags.add("--remote-debugging-pipe");
+        flags.addAll(List.of(moreFlags));
         flags.add("--user-data-dir=" + profile);
-        Map<String, Object> options = new HashMap<>(moreOptions);
-        options.put("args", flags);
+        Map<String, Object> options = Map.of("binary", launcher.toString(), "args", flags);
         Map<String, ?> capabilities =
                 Map.of("goog:chromeOptions", options, "goog:loggingPrefs", Map.of("browser", "SEVERE"));
         Object created = send("POST", server, Map.of("capabilities", Map.of("alwaysMatch", capabilities)));

@@ -50,7 +50,7 @@ class DashboardLoginFaultsTest {
         cluster.createApp("photos", "photos.home,photos.example.org", "--constraint=node.hostname==" + manager.name());
         assertThat(listener(manager)).isEmpty();
         manager.skep("dashboard", "up", "skep.home").expect();
-        managers().forEach(host -> ProxyLab.awaitOutput("pid=", () -> sockets(host)));
+        managers().forEach(host -> Await.untilPrints(() -> sockets(host), "pid="));
         PasskeyLogin.check(cluster, manager.address(), "photos.home");
         assertThat(managers().stream()
                         .map(host -> host.skep("access", "log").expect())
@@ -71,16 +71,16 @@ class DashboardLoginFaultsTest {
             PasskeyLogin.accept(browser, PasskeyLogin.invite(manager, "carl"), "dashboard:carl");
             sessionSurvivesFailures(browser);
         }
-        ProxyLab.awaitOutput(
-                "too many login attempts",
+        Await.untilPrints(
                 () -> cluster.curl(
                         manager.address(),
                         PasskeyLogin.ORIGIN + "/login/challenge",
                         "-d{}",
-                        "-HOrigin: " + PasskeyLogin.ORIGIN));
+                        "-HOrigin: " + PasskeyLogin.ORIGIN),
+                "too many login attempts");
 
         manager.restart();
-        ProxyLab.awaitOutput("no longer serve", () -> manager.skep("dashboard", "down"));
+        Await.untilPrints(() -> manager.skep("dashboard", "down"), "no longer serve");
         managers()
                 .forEach(host -> Await.untilEquals("the process has exited", LabSwarm.SOON, "", () -> listener(host)));
     }

@@ -68,7 +68,7 @@ class DashboardTest {
         // Before the worker joins, so that the volume is on the manager.
         docker("stack", "deploy", "--resolve-image=never", "-c", STACK_FILE.toString(), "shop");
         Process server = startDashboard(manager.socket());
-        browser = Browser.on(laptop, Files.createDirectories(lab.state().resolve("browser")));
+        browser = new Browser(laptop, Files.createDirectories(lab.state().resolve("browser")));
         audit = new PageAudit(browser);
         swarm.awaitRunning(manager, "shop_db", 1);
         swarm.join(worker, "worker");

@@ -50,7 +50,7 @@ public final class PasskeyLogin {
 
     /** Chromium has no flag that adds a root certificate; {@link #awaitServed} verifies the chain. */
     static Browser browser(ProxyLab cluster, String address) throws IOException {
-        Browser browser = Browser.on(
+        Browser browser = new Browser(
                 cluster.lab().host(BROWSER_HOST),
                 Files.createTempDirectory(cluster.lab().state(), "browser"),
                 "--host-resolver-rules=MAP *.home " + address + ", MAP * ~NOTFOUND",

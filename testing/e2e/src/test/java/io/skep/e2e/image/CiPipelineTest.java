@@ -54,19 +54,21 @@ class CiPipelineTest {
             form(outside);
             base = "localhost:5000/" + outside.address().replace(':', '_') + "/bb:1";
             first.skep("registry", "up", "--pull-through", outside.address()).expect();
+            List<LabHost> skepNodes = List.of(first, second, withoutEngine, arm);
+            for (LabHost host : skepNodes) {
+                assertThat(host.exec("ss", "-Hltn", "sport = :5000").expect())
+                        .as(host.name())
+                        .isNotEmpty();
+            }
             first.load(lab.image());
             first.docker("tag", "bb:1", outside.address() + "/bb:1").expect();
             first.docker("push", "-q", outside.address() + "/bb:1").expect();
             startCi();
-            for (LabHost host : lab.hosts()) {
-                Await.untilEquals(
-                        "the registry is at " + host.name(),
-                        LabSwarm.SOON,
-                        "{}",
-                        () -> host.exec("curl", "-s", "http://localhost:5000/v2/")
-                                .out()
-                                .strip());
+            for (LabHost host : skepNodes) {
+                assertThat(registryRoot(host)).as(host.name()).isEqualTo("{}");
             }
+            // The relay next to a Docker Engine is no node, so the command cannot wait for it.
+            Await.untilEquals("the registry's relay", LabSwarm.SOON, "{}", () -> registryRoot(stock));
             stock.docker("pull", "-q", base).expect();
             assertThat(stock.docker("pull", base + "0").expectFailure()).contains("manifest 10 not found");
         }
@@ -93,6 +95,10 @@ class CiPipelineTest {
                         .expect())
                 .isEqualTo("kept");
         stock.docker("pull", "-q", base).expect();
+    }
+
+    private static String registryRoot(LabHost host) {
+        return host.exec("curl", "-s", "http://localhost:5000/v2/").out().strip();
     }
 
     private void form(LabRegistry outside) {

@@ -1,11 +1,16 @@
 package io.skep.e2e.lab;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Polls for a condition in another process, where there is no event to wait for. */
 public final class Await {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final long PERIOD_NANOS_MIN = 50_000_000;
     private static final long PERIOD_NANOS_MAX = 500_000_000;
 
@@ -32,6 +37,45 @@ public final class Await {
 
     /** Waits until the supplier returns the expected value. */
     public static <T> void untilEquals(String what, Duration timeout, T expected, Supplier<T> actual) {
-        until(what, timeout, () -> expected.equals(actual.get()), () -> String.valueOf(actual.get()));
+        untilMatches(what, timeout, actual, expected::equals);
+    }
+
+    /** Waits until the supplier returns a wanted value, and returns it. The failure message has the last value. */
+    public static <T> T untilMatches(String what, Duration timeout, Supplier<T> actual, Predicate<T> wanted) {
+        List<T> last = new ArrayList<>();
+        until(
+                what,
+                timeout,
+                () -> {
+                    last.clear();
+                    last.add(actual.get());
+                    return wanted.test(last.getFirst());
+                },
+                () -> String.valueOf(last.getFirst()));
+        return last.getFirst();
+    }
+
+    /** Waits until a text contains all parts. */
+    public static void untilContains(Supplier<String> text, String... parts) {
+        untilMatches("the text contains " + List.of(parts), TIMEOUT, text, each -> containsAll(each, parts));
+    }
+
+    /** Repeats a command until its standard output contains all parts, and returns that output. */
+    public static String untilPrints(Supplier<Shell.Result> command, String... parts) {
+        return untilMatches(
+                        "the output contains " + List.of(parts),
+                        TIMEOUT,
+                        command,
+                        result -> containsAll(result.out(), parts))
+                .out();
+    }
+
+    /** Repeats a command until its exit status is 0. */
+    public static void untilSucceeds(Supplier<Shell.Result> command) {
+        untilMatches("the command succeeds", TIMEOUT, command, result -> result.status() == 0);
+    }
+
+    private static boolean containsAll(String text, String... parts) {
+        return Stream.of(parts).allMatch(text::contains);
     }
 }

@@ -40,8 +40,7 @@ public final class LabRegistry implements AutoCloseable {
                 .start();
         Supplier<String> output = () -> Shell.run("cat", log.toString()).out();
         try {
-            Await.until(
-                    "the registry listens", LabSwarm.SOON, () -> output.get().contains("listening on"), output);
+            Await.untilContains(output, "listening on");
         } catch (AssertionError e) {
             process.destroyForcibly();
             throw e;

@@ -146,6 +146,21 @@ public final class LabSwarm {
                 () -> via.docker("service", "ps", "--no-trunc", service).out());
     }
 
+    /** Waits until a current or former task of a service reports an error. */
+    public void awaitTaskError(LabHost via, String service, String error) {
+        Await.untilPrints(() -> via.docker("service", "ps", "--no-trunc", service), error);
+    }
+
+    /** Waits until the last update of a service is in a state, such as {@code completed}. */
+    public void awaitUpdate(LabHost via, String service, String state) {
+        Await.untilEquals(
+                "the update of " + service + " is " + state,
+                SOON,
+                state,
+                () -> via.docker("service", "inspect", "-f", "{{with .UpdateStatus}}{{.State}}{{end}}", service)
+                        .expect());
+    }
+
     /** Waits until the logs of a service have exactly these lines, in any order. */
     public void awaitLogs(LabHost via, String service, String... lines) {
         Await.untilEquals(

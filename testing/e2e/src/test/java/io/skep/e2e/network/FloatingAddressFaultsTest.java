@@ -1,8 +1,8 @@
 package io.skep.e2e.network;
 
-import static io.skep.e2e.network.FloatingAddressLab.awaitOutput;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -46,9 +46,9 @@ class FloatingAddressFaultsTest {
         LabHost demoted = takeOver(
                 cluster,
                 "demotion",
-                host -> awaitOutput(
-                        "demoted", () -> cluster.others(host).getFirst().docker("node", "demote", host.name())));
-        awaitOutput("false", () -> demoted.docker("info", "--format", "{{.Swarm.ControlAvailable}}"));
+                host -> Await.untilPrints(
+                        () -> cluster.others(host).getFirst().docker("node", "demote", host.name()), "demoted"));
+        Await.untilPrints(() -> demoted.docker("info", "--format", "{{.Swarm.ControlAvailable}}"), "false");
         quorumLoss(cluster, cluster.others(demoted));
     }
 
@@ -71,7 +71,7 @@ class FloatingAddressFaultsTest {
                             "ip address delete " + holder.address() + "/24 dev eth0; ip address add " + lease
                                     + "/24 dev eth0 valid_lft 3600 preferred_lft 3600")
                     .expect();
-            awaitOutput(lease, () -> holder.docker("info", "--format", "{{.Swarm.NodeAddr}}"));
+            Await.untilPrints(() -> holder.docker("info", "--format", "{{.Swarm.NodeAddr}}"), lease);
             cluster.awaitHolder(lab.hosts());
         });
     }
@@ -88,7 +88,7 @@ class FloatingAddressFaultsTest {
         assertThat(cluster.holds(survivor)).isFalse();
         survivor.restart();
         cluster.awaitHolder(List.of(survivor));
-        awaitOutput("holder", () -> survivor.skep("address", "status"));
+        Await.untilPrints(() -> survivor.skep("address", "status"), "holder");
     }
 
     private LabHost settle(FloatingAddressLab cluster) {

@@ -11,7 +11,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 
 /** Managers with LAN DNS and a web service, and this machine as a client of their floating address. */
 final class FloatingAddressLab {
@@ -99,13 +98,5 @@ final class FloatingAddressLab {
                     ? status.lines().filter(line -> line.contains("standby")).count()
                     : -1L;
         });
-    }
-
-    static void awaitOutput(String expected, Supplier<Shell.Result> command) {
-        Await.until(
-                "the output contains " + expected,
-                LabSwarm.SOON,
-                () -> command.get().out().contains(expected),
-                () -> command.get().toString());
     }
 }

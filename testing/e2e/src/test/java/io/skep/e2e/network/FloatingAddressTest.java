@@ -1,6 +1,5 @@
 package io.skep.e2e.network;
 
-import static io.skep.e2e.network.FloatingAddressLab.awaitOutput;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
@@ -49,11 +48,11 @@ class FloatingAddressTest {
         setAvailability(second, "drain");
         assertThat(second.skep("address", "set", address).expect()).contains("is held by " + first.name());
         cluster.awaitHolder(List.of(first));
-        awaitOutput(".home\nAddress: " + first.address(), () -> resolve(first, address));
+        Await.untilPrints(() -> resolve(first, address), ".home\nAddress: " + first.address());
         assertThat(resolve(first, first.address()).out()).doesNotContain(address);
 
         setAvailability(first, "drain");
-        awaitOutput("no manager can hold floating address " + address, () -> second.skep("status"));
+        Await.untilPrints(() -> second.skep("status"), "no manager can hold floating address " + address);
         assertThat(cluster.holds(first)).isFalse();
         setAvailability(second, "active");
         cluster.awaitHolder(List.of(second));
@@ -67,7 +66,7 @@ class FloatingAddressTest {
         cluster.awaitHolder(List.of(first));
 
         second.restart();
-        awaitOutput("no floating address", () -> first.skep("address", "unset"));
+        Await.untilPrints(() -> first.skep("address", "unset"), "no floating address");
         Await.untilEquals(
                 "a manager has the address",
                 LabSwarm.SOON,
@@ -77,7 +76,8 @@ class FloatingAddressTest {
 
     /** Retries, because a node's own report can make the update out of sequence. */
     private static void setAvailability(LabHost host, String availability) {
-        awaitOutput(host.name(), () -> host.docker("node", "update", "--availability", availability, host.name()));
+        Await.untilPrints(
+                () -> host.docker("node", "update", "--availability", availability, host.name()), host.name());
     }
 
     private static Shell.Result resolve(LabHost host, String server) {

@@ -8,7 +8,6 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,17 +31,17 @@ class HostInterfacesTest {
         host.docker("swarm", "init", "--advertise-addr", "mesh0").expect();
         // The managers' records have arrived once a service resolves.
         new LabSwarm(lab).createService(host, "web", "--replicas", "0", "--label", "io.skep.name=web");
-        await("the service resolves", () -> resolve("web"), "Name:\tweb.home\nAddress: " + host.address());
+        Await.untilContains(() -> resolve("web"), "Name:\tweb.home\nAddress: " + host.address());
         assertThat(resolve(host.name()))
                 .contains(".home\nAddress: " + host.address())
                 .doesNotContain("10.9.0.1");
 
         shell("ip address add 10.9.0.200/32 dev mesh0; ip address delete 10.9.0.1/24 dev mesh0");
-        await("the address is lost", () -> info("{{.Warnings}}"), "no longer has its advertise address 10.9.0.1,");
+        Await.untilContains(() -> info("{{.Warnings}}"), "no longer has its advertise address 10.9.0.1,");
 
         shell("ip address add 10.9.0.201/24 dev mesh0 valid_lft 600 preferred_lft 600;"
                 + " ip address add 10.9.0.202/24 dev mesh0");
-        await("the lease is followed", () -> info("{{.Swarm.NodeAddr}}"), "10.9.0.201");
+        Await.untilContains(() -> info("{{.Swarm.NodeAddr}}"), "10.9.0.201");
     }
 
     private void shell(String script) {
@@ -56,9 +55,5 @@ class HostInterfacesTest {
     private String resolve(String name) {
         return Shell.run("busybox", "nslookup", "-type=a", name + ".home", host.address())
                 .out();
-    }
-
-    private static void await(String what, Supplier<String> output, String expected) {
-        Await.until(what, LabSwarm.SOON, () -> output.get().contains(expected), output);
     }
 }

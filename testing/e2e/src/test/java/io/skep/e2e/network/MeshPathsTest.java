@@ -139,19 +139,10 @@ class MeshPathsTest {
 
     private static void aPortConflictIsLimitedToItsNode(LabHost manager, LabHost worker) {
         awaitPage(worker, worker.address() + ":9100", "shop");
-        awaitReport(manager, "why", "shop", "port 9100/tcp of service shop", "busybox (process ");
+        Await.untilPrints(() -> manager.skep("why", "shop"), "port 9100/tcp of service shop", "busybox (process ");
         manager.exec("sh", "-c", "kill $(cat /run/holder.pid)").expect();
         awaitPage(worker, manager.address() + ":9100", "shop");
         assertThat(manager.docker("info").err()).doesNotContain("9100");
-    }
-
-    private static void awaitReport(LabHost host, String command, String argument, String... parts) {
-        Await.until(
-                "skep " + command + " reports " + parts[0],
-                LabSwarm.SOON,
-                () -> List.of(parts).stream()
-                        .allMatch(host.skep(command, argument).out()::contains),
-                () -> host.skep(command, argument).out());
     }
 
     private static void udpFlowsFollowAnUpdate(LabHost manager, LabHost worker) throws IOException {

@@ -335,11 +335,7 @@ class OverlayTest {
                 .expect();
         first.docker("run", "-d", "--name", "two", "--network", "lan", "bb:1", "sleep", "100000")
                 .expect();
-        Await.until(
-                "containers of docker run know each other",
-                LabSwarm.SOON,
-                () -> in(first, "two", "nslookup one").contains("Name:\tone"),
-                () -> in(first, "two", "nslookup one"));
+        Await.untilContains(() -> in(first, "two", "nslookup one"), "Name:\tone");
         assertThat(in(first, "two", "ping -6 -c 1 -W 5 one")).contains("bytes from fd00:96::");
         guest.docker("run", "-d", "--name", "three", "--network", "lan", "bb:1", "sleep", "100000")
                 .expect();

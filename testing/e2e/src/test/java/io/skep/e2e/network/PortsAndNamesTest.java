@@ -11,8 +11,6 @@ import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -107,10 +105,10 @@ class PortsAndNamesTest {
     private void boundPortsAreClosedToTheLan() {
         awaitBoundPorts("v1");
         if (PEER.startsWith("/")) {
-            awaitEqual("v1", () -> get(worker(), peer().address() + ":8090"));
+            Await.untilEquals("the response", LabSwarm.SOON, "v1", () -> get(worker(), peer().address() + ":8090"));
         } else {
             // Without IPVS a Docker Engine opens no ingress port, so this checks what it has learned from gossip.
-            awaitOutput(this::ingressOfPeer, known -> known.contains("Publish: 8090") && known.contains("storage"));
+            Await.untilContains(this::ingressOfPeer, "Publish: 8090", "storage");
             assertThat(ingressOfPeer()).doesNotContain("Publish: 8080", "Publish: 8081");
         }
         assertThat(get(peer(), "127.0.0.1:8080")).contains("refused");
@@ -129,10 +127,14 @@ class PortsAndNamesTest {
 
     private void awaitBoundPorts(String version) {
         for (LabHost host : List.of(manager(), worker())) {
-            awaitEqual(version, () -> get(host, "127.0.0.1:8080"));
-            awaitEqual(version, () -> get(host, "[::1]:8080"));
+            Await.untilEquals("the response", LabSwarm.SOON, version, () -> get(host, "127.0.0.1:8080"));
+            Await.untilEquals("the response", LabSwarm.SOON, version, () -> get(host, "[::1]:8080"));
         }
-        awaitEqual(version, () -> get(peer(), manager().address() + ":8081"));
+        Await.untilEquals(
+                "the response",
+                LabSwarm.SOON,
+                version,
+                () -> get(peer(), manager().address() + ":8081"));
     }
 
     private void aliasesChangeWithoutARestart() {
@@ -145,10 +147,11 @@ class PortsAndNamesTest {
         awaitAlias("tasks.second", "tasks.storage");
         awaitAlias("circle", "ring");
         update("far", "--label-add=io.skep.aliases=Far.internal,later");
-        awaitEqual("v1", () -> text(inClient(manager(), "wget", "-qO-", "http://later/")));
+        Await.untilEquals(
+                "the response", LabSwarm.SOON, "v1", () -> text(inClient(manager(), "wget", "-qO-", "http://later/")));
         update("storage", "--label-add=io.skep.aliases=First.internal");
         for (LabHost host : List.of(manager(), peer())) {
-            awaitEqual("", () -> resolve(host, "second"));
+            Await.untilEquals("the alias is gone", LabSwarm.SOON, "", () -> resolve(host, "second"));
         }
         awaitAlias("first.internal", "storage");
         assertThat(worker().docker("ps", "--quiet").expect()).isEqualTo(containers);
@@ -157,8 +160,8 @@ class PortsAndNamesTest {
     private void aHealthCheckTestsItsOwnTask() {
         update("storage", "--env-add=VERSION=broken", "--update-order=start-first", "--update-failure-action=rollback");
         update("ring", "--env-add=VERSION=v2", "--update-order=start-first", "--update-parallelism=2");
-        awaitUpdate("storage", "rollback_completed");
-        awaitUpdate("ring", "completed");
+        swarm.awaitUpdate(manager(), "storage", "rollback_completed");
+        swarm.awaitUpdate(manager(), "ring", "completed");
         update("storage", "--env-add=VERSION=v2");
         awaitBoundPorts("v2");
     }
@@ -171,8 +174,12 @@ class PortsAndNamesTest {
         swarm.awaitRunning(manager(), "lost", 1);
         assertThat(manager().skep("why", "lost").out().replaceAll("\\s+", " ")).contains(problem);
         worker().exec("ip", "address", "add", "192.0.2.7/32", "dev", "lo").expect();
-        awaitEqual("v1", () -> get(worker(), "192.0.2.7:8080"));
-        awaitOutput(() -> manager().skep("why", "lost").out(), output -> !output.contains("192.0.2.7"));
+        Await.untilEquals("the response", LabSwarm.SOON, "v1", () -> get(worker(), "192.0.2.7:8080"));
+        Await.untilMatches(
+                "the address is no longer reported",
+                LabSwarm.SOON,
+                () -> manager().skep("why", "lost").out(),
+                output -> !output.contains("192.0.2.7"));
     }
 
     private void allSurvivesARestart() {
@@ -210,20 +217,20 @@ class PortsAndNamesTest {
         manager().docker(command.toArray(String[]::new)).expect();
     }
 
-    private void awaitUpdate(String service, String state) {
-        awaitEqual(
-                state, () -> text(manager().docker("service", "inspect", "--format={{.UpdateStatus.State}}", service)));
-    }
-
     /** Waits until an alias resolves like a name, for the clients on a Skep node and on the peer. */
     private void awaitAlias(String alias, String name) {
         for (LabHost host : List.of(manager(), peer())) {
-            awaitOutput(
+            Await.untilMatches(
+                    alias + " resolves like " + name,
+                    LabSwarm.SOON,
                     () -> resolve(host, alias),
                     addresses -> !addresses.isEmpty() && addresses.equals(resolve(host, name)));
         }
-        awaitOutput(
-                () -> text(inClient(manager(), "wget", "-qO-", "http://" + alias + "/")), page -> page.startsWith("v"));
+        Await.untilMatches(
+                alias + " responds",
+                LabSwarm.SOON,
+                () -> text(inClient(manager(), "wget", "-qO-", "http://" + alias + "/")),
+                page -> page.startsWith("v"));
     }
 
     private String resolve(LabHost host, String name) {
@@ -248,13 +255,5 @@ class PortsAndNamesTest {
 
     private static String text(Shell.Result result) {
         return (result.status() == 0 ? result.out() : result.err()).strip();
-    }
-
-    private static void awaitEqual(String expected, Supplier<String> output) {
-        awaitOutput(output, expected::equals);
-    }
-
-    private static void awaitOutput(Supplier<String> output, Predicate<String> expected) {
-        Await.until("the output is as expected", LabSwarm.SOON, () -> expected.test(output.get()), output);
     }
 }

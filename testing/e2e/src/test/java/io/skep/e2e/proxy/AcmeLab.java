@@ -2,6 +2,7 @@ package io.skep.e2e.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -76,7 +77,7 @@ final class AcmeLab implements AutoCloseable {
                     acl: update
                 """.formatted(directory, address, KEY));
         start("knot", LIBRARIES, SERVERS + "/usr/sbin/knotd", "-c", configuration);
-        ProxyLab.awaitOutput("SOA", this::zone);
+        Await.untilPrints(this::zone, "SOA");
     }
 
     private void startPebble(Duration lifetime) throws IOException {
@@ -97,8 +98,7 @@ final class AcmeLab implements AutoCloseable {
                 address + ":53");
         write(
                 "root.crt",
-                ProxyLab.awaitOutput(
-                        "BEGIN CERTIFICATE",
+                Await.untilPrints(
                         () -> Shell.run(
                                 "curl",
                                 "-sS",
@@ -106,7 +106,8 @@ final class AcmeLab implements AutoCloseable {
                                 "*",
                                 "--cacert",
                                 file("directory.crt"),
-                                "https://" + address + ":15000/roots/0")));
+                                "https://" + address + ":15000/roots/0"),
+                        "BEGIN CERTIFICATE"));
     }
 
     private void start(String name, String... arguments) throws IOException {

@@ -48,7 +48,7 @@ class CertificateFaultsTest {
             acme.awaitTrusted(cluster, lab.host(2), "photos.example.test");
             cluster.awaitResponse(lab.host(2).address(), "https://photos.home", "503");
             cluster.createApp("wiki", "wiki.example.test", "--replicas=0", "--label=io.skep.proxy.access=lan");
-            ProxyLab.awaitOutput("_acme-challenge.wiki", acme::zone);
+            Await.untilPrints(acme::zone, "_acme-challenge.wiki");
 
             // The backup has one certificate, and one order that the CA will have completed by the restore.
             String passphrase = "--passphrase-file=" + acme.write("passphrase", "correct horse battery staple");
@@ -129,10 +129,14 @@ class CertificateFaultsTest {
         LabHost manager = cluster.manager();
         try (AcmeLab acme = new AcmeLab(lab, manager.address(), LIFETIME)) {
             cluster.createApp("shop", "closed.example.test,missing.example.test", "--replicas=0");
-            awaitStatus("ACME is off");
+            Await.untilPrints(() -> lab.host(1).skep("proxy", "status"), "ACME is off");
             acme.enable(manager, "--email=first@example.test");
-            awaitStatus("closed.example.test: failed to get a certificate: port 80 unreachable");
-            awaitStatus("missing.example.test: failed to get a certificate: wrong DNS record");
+            Await.untilPrints(
+                    () -> lab.host(1).skep("proxy", "status"),
+                    "closed.example.test: failed to get a certificate: port 80 unreachable");
+            Await.untilPrints(
+                    () -> lab.host(1).skep("proxy", "status"),
+                    "missing.example.test: failed to get a certificate: wrong DNS record");
             assertThat(manager.skep("why", "shop").out()).contains("port 80 unreachable", "wrong DNS record");
             manager.skep("proxy", "retry", "closed.example.test").expect();
 
@@ -151,10 +155,10 @@ class CertificateFaultsTest {
                 "--dns-secret=tsig",
                 "--dns-server=" + acme.address(),
                 "--dns-resolver=" + acme.address());
-        awaitStatus("dns-secret does not exist");
+        Await.untilPrints(() -> lab.host(1).skep("proxy", "status"), "dns-secret does not exist");
         manager.docker("secret", "create", "tsig", acme.write("tsig", "hmac-sha256:skep:d3Jvbmc="))
                 .expect();
-        awaitStatus("rejected the update of zone example.test");
+        Await.untilPrints(() -> lab.host(1).skep("proxy", "status"), "rejected the update of zone example.test");
         manager.skep("secret", "rotate", "tsig", acme.write("tsig", AcmeLab.TSIG_SECRET))
                 .expect();
         acme.awaitTrusted(cluster, manager, "closed.example.test");
@@ -178,14 +182,10 @@ class CertificateFaultsTest {
         acme.awaitTrusted(cluster, manager, "missing.example.test");
 
         manager.skep("secret", "rotate", "tls", acme.file("first.crt")).expect();
-        awaitStatus("invalid secret");
+        Await.untilPrints(() -> lab.host(1).skep("proxy", "status"), "invalid secret");
         cluster.curl(manager.address(), url, "--cacert", acme.file("first.crt")).expect();
         manager.skep("secret", "rotate", "tls", acme.selfSigned("second", names))
                 .expect();
         cluster.awaitResponse(manager.address(), url, "503", "--cacert", acme.file("second.crt"));
-    }
-
-    private void awaitStatus(String text) {
-        ProxyLab.awaitOutput(text, () -> lab.host(1).skep("proxy", "status"));
     }
 }

@@ -3,11 +3,9 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.dashboard.PasskeyLogin;
-import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
-import io.skep.e2e.lab.LabSwarm;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -65,7 +63,7 @@ class HttpsProxyTest {
 
         manager.skep("proxy", "down").expect();
         for (LabHost host : lab.hosts()) {
-            Await.untilEquals("HAProxy has stopped", LabSwarm.SOON, "", () -> ProxyLab.haproxyPids(host));
+            assertThat(ProxyLab.haproxyPids(host)).as(host.name()).isEmpty();
         }
     }
 

@@ -2,6 +2,7 @@ package io.skep.e2e.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.ProvisionedLab;
@@ -35,16 +36,16 @@ final class ProxyApplyFaultsTest {
             assertThat(host.shell("systemctl is-active haproxy").out()).contains("inactive");
             cluster.docker(
                     "service create -d --no-resolve-image --replicas 0 -l io.skep.proxy.host=a.home -l io.skep.proxy.port=80 bb:1");
-            ProxyLab.awaitOutput(
-                    "the service is down",
-                    () -> host.shell("curl -skm 10 --connect-to ::" + host.address() + ": https://a.home"));
+            Await.untilPrints(
+                    () -> host.shell("curl -skm 10 --connect-to ::" + host.address() + ": https://a.home"),
+                    "the service is down");
             assertThat(cluster.run(0, "skep cluster plan " + packages))
                     .containsIgnoringCase("no changes")
                     .doesNotContain("in use");
 
             cluster.write("lan-domain: home\nproxy: false", entry);
             cluster.apply(0, packages);
-            ProxyLab.awaitOutput("closed", () -> host.shell("ss -Hltn sport = :443 | grep . || echo closed"));
+            assertThat(host.shell("ss -Hltn sport = :443").expect()).isEmpty();
         }
     }
 

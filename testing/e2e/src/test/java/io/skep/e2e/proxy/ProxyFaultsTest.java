@@ -1,6 +1,5 @@
 package io.skep.e2e.proxy;
 
-import static io.skep.e2e.proxy.ProxyLab.awaitOutput;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.StringValue;
@@ -245,15 +244,15 @@ class ProxyFaultsTest {
         for (String outside : List.of("203.0.113.2", "2001:db8:2::2")) {
             client.exec("ip", "address", "add", outside, "dev", "eth0", "nodad").expect();
             node.exec("ip", "route", "add", outside, "dev", "eth0").expect();
-            awaitOutput(FORBIDDEN, () -> requestFrom(cluster, client, outside));
+            Await.untilPrints(() -> requestFrom(cluster, client, outside), FORBIDDEN);
         }
-        awaitOutput("x-forwarded-for: 2001:db8:1::2", () -> requestFrom(cluster, client, "2001:db8:1::2"));
+        Await.untilPrints(() -> requestFrom(cluster, client, "2001:db8:1::2"), "x-forwarded-for: 2001:db8:1::2");
         node.skep("proxy", "up", "--lan-subnet=203.0.113.0/24").expect();
-        awaitOutput("app: web", () -> requestFrom(cluster, client, "203.0.113.2"));
+        assertThat(requestFrom(cluster, client, "203.0.113.2").out()).contains("app: web");
         assertThat(requestFrom(cluster, client, "2001:db8:2::2").out()).startsWith(FORBIDDEN);
         node.docker("service", "update", "-d", "--label-add=io.skep.proxy.access=public", "web")
                 .expect();
-        awaitOutput("app: web", () -> requestFrom(cluster, client, "2001:db8:2::2"));
+        Await.untilPrints(() -> requestFrom(cluster, client, "2001:db8:2::2"), "app: web");
     }
 
     private static Shell.Result requestFrom(ProxyLab cluster, LabHost client, String source) {
@@ -278,8 +277,10 @@ class ProxyFaultsTest {
 
         node.docker("run", "-d", "--name=own", "-p443:80", "bb:1", "sleep", "3600")
                 .expect();
-        node.skep("proxy", "up").expect();
-        awaitOutput("port 443 is in use", () -> node.skep("proxy", "status"));
+        Shell.Result up = node.skep("proxy", "up");
+        up.expect();
+        assertThat(up.err()).contains("WARNING: the change is pending on " + node.name(), "port 443 is in use");
+        Await.untilPrints(() -> node.skep("proxy", "status"), "port 443 is in use");
         node.docker("rm", "-f", "own").expect();
         cluster.awaitResponse(node.address(), WEB, "app: web");
     }

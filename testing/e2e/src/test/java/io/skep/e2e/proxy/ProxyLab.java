@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** A cluster with the LAN domain {@code home} and the proxy enabled, and this machine as its HTTPS client. */
@@ -97,7 +96,8 @@ public final class ProxyLab {
         manager()
                 .docker(Stream.concat(command, Stream.of(flags)).toArray(String[]::new))
                 .expect();
-        awaitOutput("completed", () -> manager().docker("service", "inspect", "-f{{.UpdateStatus.State}}", service));
+        Await.untilPrints(
+                () -> manager().docker("service", "inspect", "-f{{.UpdateStatus.State}}", service), "completed");
     }
 
     /** Returns the ids of a host's HAProxy processes, one per line. */
@@ -110,8 +110,7 @@ public final class ProxyLab {
         Path file = lab.state().resolve("proxy-ca.pem");
         if (!Files.exists(file)) {
             try {
-                Files.writeString(
-                        file, awaitOutput("BEGIN CERTIFICATE", () -> manager().skep("proxy", "ca")));
+                Files.writeString(file, Await.untilPrints(() -> manager().skep("proxy", "ca"), "BEGIN CERTIFICATE"));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -136,20 +135,6 @@ public final class ProxyLab {
 
     /** Waits until the response to {@link #curl} contains a text, and returns it. */
     public String awaitResponse(String address, String url, String expected, String... options) {
-        return awaitOutput(expected, () -> curl(address, url, options));
-    }
-
-    /** Repeats a command until its output contains a text, and returns that output. */
-    public static String awaitOutput(String expected, Supplier<Shell.Result> command) {
-        List<Shell.Result> results = new ArrayList<>();
-        Await.until(
-                "the output contains " + expected,
-                LabSwarm.SOON.multipliedBy(2),
-                () -> {
-                    results.add(command.get());
-                    return results.getLast().out().contains(expected);
-                },
-                () -> results.getLast().toString());
-        return results.getLast().out();
+        return Await.untilPrints(() -> curl(address, url, options), expected);
     }
 }

@@ -198,13 +198,7 @@ class ProjectFilesTest {
                         .expectFailure())
                 .contains("volume rows is in use by service reader");
         manager.docker("service", "scale", "--detach", "reader=0").expect();
-        Await.until(
-                "the import is accepted",
-                LabSwarm.SOON,
-                () -> manager.skep("volume", "import", "rows", onNode, "--node", worker.name())
-                                .status()
-                        == 0,
-                () -> "");
+        Await.untilSucceeds(() -> manager.skep("volume", "import", "rows", onNode, "--node", worker.name()));
         assertThat(shell(
                         LISTING,
                         dataOf(worker.docker("volume", "ls", "-q", "-f", "name=rows.replaced")

@@ -155,21 +155,13 @@ class RealApplicationsTest {
         return Shell.run(curl(arguments)).out().strip();
     }
 
-    private static void awaitContains(String expected, Supplier<String> response) {
-        Await.until(
-                "the response contains " + expected,
-                LabSwarm.SOON,
-                () -> response.get().contains(expected),
-                response);
-    }
-
     @Test
     void nginxWithASettingsDirectoryAndASidecar() throws IOException {
         Project site = new Project("site", "nginx");
         String url = "http://" + manager.address() + ":8080";
 
         site.stack("deploy").expect();
-        awaitContains("X-Release: one", () -> http("-i", url));
+        Await.untilContains(() -> http("-i", url), "X-Release: one");
         assertThat(http(url + "/home.html")).contains("Release one");
         assertThat(http("-i", "-X", "PUT", "-d", "kept", url + "/uploads/note")).contains("201 Created");
         awaitSidecar(worker);
@@ -177,20 +169,18 @@ class RealApplicationsTest {
         site.edit("nginx/conf.d/snippets/headers.conf", "one", "two");
         site.edit("html/index.html", "one", "two");
         site.stack("deploy").expect();
-        awaitContains("X-Release: two", () -> http("-i", url));
+        Await.untilContains(() -> http("-i", url), "X-Release: two");
         awaitSidecar(worker);
 
         site.drainTheWorker();
-        awaitContains("Release two", () -> http(url));
+        Await.untilContains(() -> http(url), "Release two");
         assertThat(http(url + "/uploads/note")).isEqualTo("kept");
         awaitSidecar(manager);
     }
 
     /** The sidecar reaches nginx over loopback, and its own port is published only on the host's loopback. */
     private static void awaitSidecar(LabHost host) {
-        awaitContains(
-                "Active connections",
-                () -> host.exec(curl("http://127.0.0.1:9113")).out());
+        Await.untilContains(() -> host.exec(curl("http://127.0.0.1:9113")).out(), "Active connections");
         assertThat(http("--connect-timeout", "1", "http://" + host.address() + ":9113"))
                 .isEmpty();
     }
@@ -203,7 +193,7 @@ class RealApplicationsTest {
         String cookies = lab.state().resolve("cookies").toString();
 
         blog.stack("deploy").expect();
-        awaitContains("weblog_title", () -> http(url + "wp-admin/install.php"));
+        Await.untilContains(() -> http(url + "wp-admin/install.php"), "weblog_title");
         assertThat(http(
                         "-d",
                         "weblog_title=Apiary&user_name=anna&admin_password=example&admin_password2=example"
@@ -218,11 +208,11 @@ class RealApplicationsTest {
         blog.edit("mu-plugins/release.php", "one", "two");
         blog.edit("uploads.ini", "64M", "128M");
         blog.stack("deploy").expect();
-        awaitContains("X-Release: two, 128M", post);
+        Await.untilContains(post, "X-Release: two, 128M");
         assertThat(post.get()).contains("Forty jars", "Logged in as anna");
 
         blog.drainTheWorker();
-        awaitContains("Forty jars", post);
+        Await.untilContains(post, "Forty jars");
         assertThat(post.get()).contains("X-Release: two, 128M", "Logged in as anna");
     }
 
@@ -233,9 +223,9 @@ class RealApplicationsTest {
         String url = "http://" + manager.address() + ":8082/";
 
         notes.stack("deploy").expect();
-        awaitContains("None:", () -> http(url));
+        Await.untilContains(() -> http(url), "None:");
         assertThat(http("-d", "body=first", url)).isEqualTo("queued 1");
-        awaitContains("1: FIRST", () -> http(url));
+        Await.untilContains(() -> http(url), "1: FIRST");
 
         List<String> before = notes.containers(worker);
         notes.edit("app/web.py", "SELECT body", "SELECT body || mark");
@@ -246,14 +236,14 @@ class RealApplicationsTest {
 
         notes.edit("app/migrations/002.sql", "absent", "notes");
         notes.stack("deploy").expect();
-        awaitContains("1: FIRST!", () -> http(url));
+        Await.untilContains(() -> http(url), "1: FIRST!");
 
         notes.drainTheWorker();
-        awaitContains("1: FIRST!", () -> http(url));
+        Await.untilContains(() -> http(url), "1: FIRST!");
         assertThat(http("-d", "body=second", url)).isEqualTo("queued 2");
-        awaitContains("2: FIRST!, SECOND!", () -> http(url));
+        Await.untilContains(() -> http(url), "2: FIRST!, SECOND!");
 
         notes.stack("rollback").expect();
-        awaitContains("2: FIRST, SECOND", () -> http(url));
+        Await.untilContains(() -> http(url), "2: FIRST, SECOND");
     }
 }

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -81,11 +80,7 @@ public class StacksTest {
     }
 
     private static void awaitPage(LabHost at, int port, String name, String... parts) {
-        awaitOutput(name + ":" + port + " answers by " + at.name(), () -> page(at, port, name), parts);
-    }
-
-    private static void awaitOutput(String what, Supplier<String> output, String... parts) {
-        Await.until(what, LabSwarm.SOON, () -> Stream.of(parts).allMatch(output.get()::contains), output);
+        Await.untilContains(() -> page(at, port, name), parts);
     }
 
     /** Requests each published service through one node, wherever its tasks run. */
@@ -96,13 +91,11 @@ public class StacksTest {
         awaitPage(by, 80, "ci.home", "built for the hive");
         awaitPage(by, 8081, "any", "voted for");
         awaitPage(by, 8082, "any", "bees");
-        awaitOutput(
-                "DNS answers by " + by.name(),
+        Await.untilContains(
                 () -> Shell.run("busybox", "nslookup", "-type=a", "printer.home", by.address())
                         .out(),
                 "192.168.1.20");
-        awaitOutput(
-                "git answers by " + by.name(),
+        Await.untilContains(
                 () -> Shell.run("git", "ls-remote", "git://" + by.address() + "/app")
                         .out(),
                 "refs/heads/main");
@@ -166,8 +159,7 @@ public class StacksTest {
 
         // Every node reaches the registry on loopback, although it runs on the third node.
         for (LabHost host : hosts) {
-            awaitOutput(
-                    "the registry answers by " + host.name(),
+            Await.untilContains(
                     () -> host.exec("curl", "-s", "-m", "5", "http://127.0.0.1:5000/v2/")
                             .out(),
                     "{}");

@@ -214,11 +214,7 @@ class BackupRestoreTest {
         label("io.skep.backup.command=echo no space >&2; exit 3");
         assertFails(first.skep("backup", "run", "shop_data"), "exited with 3: no space");
 
-        Await.until(
-                "skep why explains it",
-                LabSwarm.SOON,
-                () -> first.skep("why", "shop_db").out().contains("the backup of volume shop_data failed"),
-                () -> first.skep("why", "shop_db").out());
+        Await.untilPrints(() -> first.skep("why", "shop_db"), "the backup of volume shop_data failed");
         assertThat(Shell.run("curl", "-s", "--noproxy", "*", first.address() + ":9323/metrics")
                         .expect())
                 .contains("skep_backups_failed{kind=\"volume\"} 1", "skep_backups_failed{kind=\"state\"} 0");
@@ -373,11 +369,7 @@ class BackupRestoreTest {
         List<String> rows = database.rows(database.awaitWrite(second));
         String definitions = definitions(second);
         second.skep("backup", "configure", "--every=10s").expect();
-        Await.until(
-                "a scheduled run has saved the state",
-                LabSwarm.SOON,
-                () -> read(second.log()).contains("backup: state: done"),
-                () -> read(second.log()));
+        Await.untilContains(() -> read(second.log()), "backup: state: done");
         second.powerOff();
         worker.powerOff();
         // The hosts share one file system.

@@ -190,13 +190,7 @@ class KeptDataTest {
     }
 
     private void awaitReason(String service, String reason) {
-        Await.until(
-                service + " says that its bind source " + reason,
-                LabSwarm.SOON,
-                () -> manager.docker("service", "ps", "--no-trunc", service)
-                        .expect()
-                        .contains(reason),
-                () -> manager.docker("service", "ps", "--no-trunc", service).out());
+        swarm.awaitTaskError(manager, service, reason);
         assertThat(manager.skep("why", service).out()).contains(reason);
     }
 

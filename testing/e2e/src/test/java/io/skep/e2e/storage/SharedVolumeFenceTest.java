@@ -72,7 +72,7 @@ class SharedVolumeFenceTest {
         killed.exec("sh", "-c", "kill -KILL $(cut -d' ' -f1 " + fence(unfencedTask) + "/watchdog)")
                 .expect();
 
-        awaitError("lost-lock", "on " + cutOff.name() + " has not confirmed that it stopped");
+        swarm.awaitTaskError(manager, "lost-lock", "on " + cutOff.name() + " has not confirmed that it stopped");
         for (String name : List.of("killed", "lost-lock", "stopped")) {
             Await.untilEquals(
                     name + " has moved",
@@ -83,14 +83,14 @@ class SharedVolumeFenceTest {
         }
 
         // Nothing has stopped this writer, although its lease has expired like the others.
-        awaitError("unfenced", "still locked by its previous writer on " + killed.name());
+        swarm.awaitTaskError(manager, "unfenced", "still locked by its previous writer on " + killed.name());
         assertThat(manager.skep("why", "unfenced").out()).contains("still locked by its previous writer");
         assertThat(writer("unfenced").acknowledged()).allMatch(row -> row.endsWith(unfencedTask));
 
         cutOff.reconnect();
         stopped.resume();
         killed.restart();
-        awaitError("lost-lock", "could not renew its lease");
+        swarm.awaitTaskError(manager, "lost-lock", "could not renew its lease");
         swarm.awaitRunning(manager, "unfenced", 1);
         writers.values().forEach(writer -> writer.assertNothingLost(manager));
 
@@ -148,7 +148,7 @@ class SharedVolumeFenceTest {
                         "--mount=src=killed,dst=/data,readonly",
                         SqliteWriter.IMAGE)
                 .expect();
-        awaitError("reader", "no suitable node has mounted the file system of shared volume killed");
+        swarm.awaitTaskError(manager, "reader", "no suitable node has mounted the file system of shared volume killed");
         assertThat(manager.exec("ls", "-A", ROOT).expect()).isEmpty();
         mount(manager);
         swarm.awaitRunning(manager, "reader", 1);
@@ -205,15 +205,5 @@ class SharedVolumeFenceTest {
     private String task(String service) {
         return manager.docker("service", "ps", "-q", "--no-trunc", "-f", "desired-state=running", service)
                 .expect();
-    }
-
-    private void awaitError(String service, String error) {
-        Await.until(
-                service + " says: " + error,
-                LabSwarm.SOON,
-                () -> manager.docker("service", "ps", "--no-trunc", service)
-                        .out()
-                        .contains(error),
-                () -> manager.docker("service", "ps", "--no-trunc", service).out());
     }
 }

@@ -142,7 +142,7 @@ class VolumePluginsTest {
                         .expectFailure())
                 .contains("volume plugin rclone is not responding at unix:///run/docker/plugins/rclone.sock");
         host.docker("service", "scale", "--detach", "app=1").expect();
-        awaitError("app", "waits: volume plugin rclone is not responding");
+        swarm.awaitTaskError(host, "app", "waits: volume plugin rclone is not responding");
         // Keeps the plugin discoverable while its socket is replaced; a missing plugin would fail the task.
         host.exec(
                         "sh",
@@ -173,13 +173,5 @@ class VolumePluginsTest {
                                 "bb:1")
                         .expectFailure())
                 .contains("Skep does not support cluster (CSI) volumes");
-    }
-
-    private void awaitError(String service, String error) {
-        Await.until(
-                service + " says: " + error,
-                LabSwarm.SOON,
-                () -> host.docker("service", "ps", "--no-trunc", service).out().contains(error),
-                () -> host.docker("service", "ps", "--no-trunc", service).out());
     }
 }

@@ -2,6 +2,7 @@ package io.skep.e2e.unattended;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -89,7 +90,7 @@ class IsolationFaultsTest {
 
         Path next = stack(template, 2);
         CompletableFuture<Shell.Result> update = inBackground(() -> deploy(next));
-        ProxyLab.awaitOutput("version 2", () -> fetch(container(manager, "gate"), "shop_web"));
+        Await.untilPrints(() -> fetch(container(manager, "gate"), "shop_web"), "version 2");
         String gate = container(manager, "gate");
         String web = container(worker, "web");
         String ipv6 = worker.docker("inspect", "-f[{{.NetworkSettings.Networks.shared.GlobalIPv6Address}}]", web)
@@ -108,7 +109,7 @@ class IsolationFaultsTest {
 
         worker.kill();
         worker.restart();
-        ProxyLab.awaitOutput("version 2", () -> fetch(gate, ipv6));
+        Await.untilPrints(() -> fetch(gate, ipv6), "version 2");
         assertThat(worker.networkDifferences()).isEmpty();
         ways.forEach((way, request) -> assertThat(request.get().out()).as(way).isEmpty());
         assertThat(page.join().expect()).contains("Down for maintenance");
@@ -118,7 +119,7 @@ class IsolationFaultsTest {
         manager.docker("exec", gate, "touch", "/tmp/open").expect();
         update.join().expect();
         worker.restart();
-        ways.values().forEach(request -> ProxyLab.awaitOutput("version 2", request));
+        ways.values().forEach(request -> Await.untilPrints(request, "version 2"));
         assertThat(container(worker, "web")).isEqualTo(web);
     }
 

@@ -2,12 +2,12 @@ package io.skep.e2e.unattended;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
-import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,7 +99,7 @@ class SafeDeployFaultsTest {
         assertRuns(first);
 
         deploy("two", migration("touch /data/hang"), "--safe", "--detach").expect();
-        ProxyLab.awaitOutput("hang", this::content);
+        Await.untilPrints(this::content, "hang");
         assertThat(host.skep("stack", "rm", "shop").expectFailure()).contains("is in progress");
         assertThat(host.skep("stack", "rollback", "shop").expect()).contains("was cancelled");
         assertRuns(first);
@@ -109,7 +109,7 @@ class SafeDeployFaultsTest {
         assertThat(content().expect()).isEqualTo("v1 v2 two");
         host.skep("stack", "rollback", "shop", "--data").expect();
         assertRuns(first);
-        ProxyLab.awaitOutput("status 200", this::request);
+        Await.untilPrints(this::request, "status 200");
     }
 
     /** Prints how long clients get no response during an ordinary and a safe update. */
@@ -119,14 +119,14 @@ class SafeDeployFaultsTest {
         host.docker("exec", container(), "sh", "-c", "dd if=/dev/urandom of=/data/big bs=1M count=1024 conv=fsync")
                 .expect();
         for (String flag : List.of("--quiet", "--safe")) {
-            ProxyLab.awaitOutput("status 200", this::request);
+            Await.untilPrints(this::request, "status 200");
             AtomicBoolean done = new AtomicBoolean();
             CompletableFuture<Duration> outage =
                     CompletableFuture.supplyAsync(() -> longestOutage(done), Thread::startVirtualThread);
             long start = System.nanoTime();
             try {
                 deploy(flag, APP, flag).expect();
-                ProxyLab.awaitOutput("status 200", this::request);
+                Await.untilPrints(this::request, "status 200");
             } finally {
                 done.set(true);
             }

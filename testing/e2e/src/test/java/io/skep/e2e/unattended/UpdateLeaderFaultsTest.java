@@ -141,8 +141,8 @@ class UpdateLeaderFaultsTest {
         LabHost leader = swarm.leader(cluster.manager());
         leader.kill();
         System.out.println("unattended: killed " + leader.name() + " at " + step);
-        ProxyLab.awaitOutput("Leader", () -> swarm.otherManager(leader).docker("node", "ls"));
+        Await.untilPrints(() -> swarm.otherManager(leader).docker("node", "ls"), "Leader");
         leader.restart();
-        ProxyLab.awaitOutput("Leader", () -> leader.docker("node", "ls"));
+        Await.untilPrints(() -> leader.docker("node", "ls"), "Leader");
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.common;
 
+import io.skep.common.label.SkepLabel;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -12,29 +13,19 @@ import java.util.stream.Stream;
  * of the task spec, so adding them restarts nothing.
  */
 public final class MountLabels {
-    /** With the value {@value #KEEP}, the service's volumes are pinned under either volume policy. */
-    public static final String VOLUMES = "io.skep.volumes";
 
+    /** The value of {@link SkepLabel#VOLUMES}. */
     public static final String KEEP = "keep";
 
-    /** Lists the volumes that other services mount too, and that are pinned however many tasks write to them. */
-    public static final String COMMON_VOLUMES = "io.skep.volumes.common";
-
-    /** With the value {@value #LOCATE}, tasks go to nodes that have the sources of their bind mounts. */
-    public static final String BINDS = "io.skep.binds";
-
+    /** The value of {@link SkepLabel#BINDS}. */
     public static final String LOCATE = "locate";
 
-    /** Lists the bind sources that are created if no node has them. */
-    public static final String CREATED_BINDS = "io.skep.binds.create";
-
-    /** Lists the bind sources of other services that must run on the same node. */
-    public static final String NEAR_BINDS = "io.skep.binds.near";
-
-    public static final List<String> ALL = List.of(VOLUMES, COMMON_VOLUMES, BINDS, CREATED_BINDS, NEAR_BINDS);
-
-    /** The volume label that tells a node that the manager has named an anonymous volume. */
-    public static final String KEPT_ANONYMOUS = "io.skep.volume.anonymous";
+    public static final List<String> ALL = List.of(
+            SkepLabel.VOLUMES.key(),
+            SkepLabel.VOLUMES_COMMON.key(),
+            SkepLabel.BINDS.key(),
+            SkepLabel.BINDS_CREATE.key(),
+            SkepLabel.BINDS_NEAR.key());
 
     private static final Pattern SYSTEM_PATH = Pattern.compile("/|.*\\.(sock|socket)|/(bin|boot|dev|etc|lib(32|64)?"
             + "|proc|run|sbin|sys|usr(?!/local/)|var/(run|lock|lib/(docker|containerd|skep))|tmp/\\.X11-unix)(/.*)?");
@@ -42,11 +33,11 @@ public final class MountLabels {
     private MountLabels() {}
 
     public static boolean keepsVolumes(Map<String, String> labels) {
-        return KEEP.equals(labels.get(VOLUMES));
+        return KEEP.equals(labels.get(SkepLabel.VOLUMES.key()));
     }
 
     public static boolean locatesBinds(Map<String, String> labels) {
-        return LOCATE.equals(labels.get(BINDS));
+        return LOCATE.equals(labels.get(SkepLabel.BINDS.key()));
     }
 
     /** Returns the entries of a label that is a comma-separated list. */

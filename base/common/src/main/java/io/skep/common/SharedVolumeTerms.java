@@ -4,9 +4,8 @@ import java.time.Duration;
 
 /** The names and times of shared volumes that managers and nodes of all versions must agree on. */
 public final class SharedVolumeTerms {
-    /** The volume label whose value {@link #SHARED} puts a volume on the cluster file system. */
-    public static final String LABEL = "io.skep.volume";
 
+    /** The value of the label {@code io.skep.volume} that puts a volume on the cluster file system. */
     public static final String SHARED = "shared";
 
     /** The plugin type under which a node reports the ID of its cluster file system, while that is mounted. */

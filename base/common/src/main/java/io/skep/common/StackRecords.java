@@ -2,10 +2,8 @@ package io.skep.common;
 
 import java.util.regex.Pattern;
 
-/** The names and labels of the config in which {@code skep stack deploy} records what a rollback returns to. */
+/** The names of the config in which {@code skep stack deploy} records what a rollback returns to. */
 public final class StackRecords {
-    /** Lists the IDs of the old versions of the stack's secrets and configs that the managers keep. */
-    public static final String KEPT_VERSIONS = "io.skep.versions.keep";
 
     private static final String INFIX = "_skep-rollback-";
     private static final Pattern NAME = Pattern.compile(".+" + INFIX + "[0-9]{1,15}");

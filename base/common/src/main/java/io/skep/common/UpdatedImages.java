@@ -1,12 +1,13 @@
 package io.skep.common;
 
+import io.skep.common.label.SkepLabel;
+
 /** Compares the image of a Compose file with the one that automatic updates have installed since. */
 public final class UpdatedImages {
-    public static final String LABEL = "io.skep.update";
 
     private UpdatedImages() {}
 
-    /** Returns whether a value of {@link #LABEL} lets the cluster change the image. */
+    /** Returns whether a value of {@link SkepLabel#UPDATE} lets the cluster change the image. */
     public static boolean isAutomatic(String policy) {
         return policy.strip().matches("(?i)digest|patch|minor");
     }
@@ -15,7 +16,7 @@ public final class UpdatedImages {
      * Returns whether a deployment keeps the running image: the file names the same image as before, or catches up with
      * the updates.
      *
-     * @param policy the value of {@link #LABEL} in the file, or empty
+     * @param policy the value of {@link SkepLabel#UPDATE} in the file, or empty
      */
     public static boolean keeps(String policy, String declaredBefore, String declared, String running) {
         if (policy.isBlank()) {

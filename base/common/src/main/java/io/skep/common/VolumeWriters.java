@@ -1,11 +1,10 @@
 package io.skep.common;
 
+import io.skep.common.label.SkepLabel;
 import java.util.Map;
 
 /** The volume label that says how many tasks may write to a volume at a time. */
 public final class VolumeWriters {
-
-    public static final String LABEL = "io.skep.volume.writers";
 
     public static final String ONE = "one";
 
@@ -18,10 +17,10 @@ public final class VolumeWriters {
     private VolumeWriters() {}
 
     public static boolean allowOne(Map<String, String> volumeLabels) {
-        return ONE.equals(volumeLabels.get(LABEL));
+        return ONE.equals(volumeLabels.get(SkepLabel.VOLUME_WRITERS.key()));
     }
 
     public static boolean allowMany(Map<String, String> volumeLabels) {
-        return MANY.equals(volumeLabels.get(LABEL));
+        return MANY.equals(volumeLabels.get(SkepLabel.VOLUME_WRITERS.key()));
     }
 }

@@ -30,8 +30,6 @@ public record HostDescription(
         List<GenericResource> genericResources,
         List<PluginDescription> drivers)
         implements Supplier<NodeDescription> {
-    /** The engine label that identifies a Skep node to managers. Its value is the Skep version. */
-    public static final String LABEL_VERSION = "io.skep.version";
 
     private static final long NANO_CPUS = 1_000_000_000L;
 

@@ -19,6 +19,7 @@ import io.skep.agent.transport.LocalManager;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.TrustRoot;
+import io.skep.common.label.SkepLabel;
 import io.skep.wire.Config;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.Peer;
@@ -79,7 +80,7 @@ class AgentOnDockerManagerTest {
             events.next("registered");
             assertThat(inspect(id, "{{.Status.State}} {{.Spec.Availability}} {{.Description.Engine.EngineVersion}}"))
                     .isEqualTo("ready drain " + VERSION);
-            assertThat(inspect(id, "{{index .Description.Engine.Labels \"" + HostDescription.LABEL_VERSION + "\"}}"))
+            assertThat(inspect(id, "{{index .Description.Engine.Labels \"" + SkepLabel.VERSION.key() + "\"}}"))
                     .isEqualTo(VERSION);
             assertThat(inspect(id, "{{.Description.Platform.OS}}")).isEqualTo("linux");
             SessionMessage message = events.message(each -> true);
@@ -326,7 +327,7 @@ class AgentOnDockerManagerTest {
                 credentials,
                 managers,
                 new NoLocalManager(),
-                new HostDescription(VERSION, Map.of(HostDescription.LABEL_VERSION, VERSION), List.of(), List.of()),
+                new HostDescription(VERSION, Map.of(SkepLabel.VERSION.key(), VERSION), List.of(), List.of()),
                 runner,
                 events,
                 CLOCK,

@@ -3,11 +3,11 @@ package io.skep.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Int64Value;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.Explanation;
 import io.skep.control.explain.Explanation.Finding;
 import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -33,7 +33,7 @@ class HostAwarenessTest {
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .addAllRoutes(List.of(routes))
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "0.1.0");
+                .putLabels(SkepLabel.VERSION.key(), "0.1.0");
         return node.build();
     }
 

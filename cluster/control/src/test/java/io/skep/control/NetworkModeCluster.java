@@ -2,9 +2,8 @@ package io.skep.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explainer;
-import io.skep.control.model.NetworkModes;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -36,7 +35,7 @@ public final class NetworkModeCluster {
         node.getDescriptionBuilder()
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node;
     }
 
@@ -45,7 +44,7 @@ public final class NetworkModeCluster {
     }
 
     public static ServiceSpec.Builder companion(String name, String provider) {
-        return labelled(spec(name), NetworkModes.LABEL, "service:" + provider);
+        return labelled(spec(name), SkepLabel.NETWORK_MODE.key(), "service:" + provider);
     }
 
     public static ServiceSpec.Builder labelled(ServiceSpec.Builder spec, String label, String value) {

@@ -2,9 +2,9 @@ package io.skep.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -36,7 +36,7 @@ class PortsAndAliasesTest {
                 .setHostname(id)
                 .setFeatureLevel(level)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "0.2.0");
+                .putLabels(SkepLabel.VERSION.key(), "0.2.0");
         return node.build();
     }
 

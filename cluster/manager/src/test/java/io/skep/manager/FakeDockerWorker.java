@@ -16,7 +16,7 @@ import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.TrustRoot;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
-import io.skep.control.model.NodeCapabilities;
+import io.skep.common.label.SkepLabel;
 import io.skep.manager.rpc.SkepNodeMetadata;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.AssignmentsMessage;
@@ -307,7 +307,7 @@ public final class FakeDockerWorker implements AutoCloseable {
     }
 
     public void describeAsCurrentSkep() {
-        engineLabels = Map.of(NodeCapabilities.LABEL, "test");
+        engineLabels = Map.of(SkepLabel.VERSION.key(), "test");
     }
 
     /** Returns the channel that presents the node certificate. */

@@ -18,6 +18,7 @@ import io.skep.builder.plan.Planner;
 import io.skep.common.Digests;
 import io.skep.common.EngineException;
 import io.skep.common.OutputStreamKind;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.ProcessOutput;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.MountedRoot;
@@ -204,7 +205,7 @@ public final class Builder {
 
     private Map<String, @Nullable Object> imageConfig(BuildPlan plan, Tree files) {
         Map<String, @Nullable Object> document = new LinkedHashMap<>(plan.config());
-        document.remove(ExternalCache.FIELD);
+        document.remove(SkepLabel.BUILD_STEPS.key());
         List<Object> history =
                 new ArrayList<>(document.get("history") instanceof List<?> before ? List.copyOf(before) : List.of());
         // Entries before the first new layer take its timestamp; later ones take that of the latest layer so far.

@@ -1,6 +1,7 @@
 package io.skep.builder;
 
 import io.skep.builder.context.InterruptibleDownloads;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.engine.workspace.BuildWorkspace.CachedLayer;
 import io.skep.engine.workspace.BuildWorkspace.Tree;
@@ -26,8 +27,6 @@ import org.slf4j.LoggerFactory;
  * keys to its layers. A layer is fetched only on a cache hit.
  */
 public final class ExternalCache implements AutoCloseable {
-    /** The image configuration field that lists the cache records. */
-    static final String FIELD = "io.skep.build.steps";
 
     private static final Logger LOG = LoggerFactory.getLogger(ExternalCache.class);
 
@@ -73,7 +72,7 @@ public final class ExternalCache implements AutoCloseable {
     /** Imports the cache records in an image configuration, and returns their number. */
     public int add(OciJson document, List<ContentDescriptor> layers, LayerSource source) throws IOException {
         List<String> diffIds = document.object("rootfs").strings("diff_ids");
-        List<OciJson> listed = document.objects(FIELD);
+        List<OciJson> listed = document.objects(SkepLabel.BUILD_STEPS.key());
         for (OciJson step : listed) {
             int index = diffIds.indexOf(step.string("layer"));
             if (index >= 0 && index < layers.size()) {
@@ -115,21 +114,21 @@ public final class ExternalCache implements AutoCloseable {
                 listed.add(entry);
             }
         }
-        document.put(FIELD, listed);
+        document.put(SkepLabel.BUILD_STEPS.key(), listed);
     }
 
     /** Removes the cache records from an image configuration and returns them. */
     public static List<CacheRecord> extractRecords(Map<String, @Nullable Object> document, Tree files)
             throws IOException {
         List<CacheRecord> made = new ArrayList<>();
-        for (OciJson step : OciJson.parse(OciJson.write(document)).objects(FIELD)) {
+        for (OciJson step : OciJson.parse(OciJson.write(document)).objects(SkepLabel.BUILD_STEPS.key())) {
             int index = files.diffIds().indexOf(step.string("layer"));
             if (index >= 0) {
                 made.add(new CacheRecord(
                         step.string("step"), files.layers().get(index), step.string("layer"), step.string("created")));
             }
         }
-        document.remove(FIELD);
+        document.remove(SkepLabel.BUILD_STEPS.key());
         return made;
     }
 

@@ -1,6 +1,7 @@
 package io.skep.containerd;
 
 import io.grpc.StatusRuntimeException;
+import io.skep.common.label.SkepLabel;
 import io.skep.containerd.snapshots.Info;
 import io.skep.containerd.types.Descriptor;
 import io.skep.containerd.types.Mount;
@@ -22,16 +23,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Detects unpacked layers that a power cut has damaged, and repairs them from their blobs.
  *
- * <p>A snapshot gets the label {@value #LABEL} after its files were synced. On its first use by this process, the
- * summary in the label is compared with the files. If they differ, or if there is no label because an earlier version
- * unpacked the layer without syncing it, the layer is unpacked again beside the snapshot and compared byte by byte. The
- * repair happens in place, because containers and other layers are stacked on the snapshot.
+ * <p>A snapshot gets the label {@link SkepLabel#SYNCED} after its files were synced. On its first use by this process,
+ * the summary in the label is compared with the files. If they differ, or if there is no label because an earlier
+ * version unpacked the layer without syncing it, the layer is unpacked again beside the snapshot and compared byte by
+ * byte. The repair happens in place, because containers and other layers are stacked on the snapshot.
  *
  * <p>A failed check is logged and does not stop a container: the layer may well be intact. Thread-safe.
  */
 final class LayerVerifier {
-    /** The summary of the files, a space, and their directory. */
-    static final String LABEL = "io.skep/synced";
 
     private static final Logger LOG = LoggerFactory.getLogger(LayerVerifier.class);
     private static final int REMEMBERED_MAX = 8192;
@@ -58,7 +57,7 @@ final class LayerVerifier {
     /** Syncs the files of a snapshot, and returns the labels that mark it as synced. */
     static Map<String, String> sync(Path directory) throws IOException {
         DiskSync.fileSystem(directory);
-        return Map.of(LABEL, SnapshotRepair.summary(directory) + " " + directory);
+        return Map.of(SkepLabel.SYNCED.key(), SnapshotRepair.summary(directory) + " " + directory);
     }
 
     /** Makes the next use of a snapshot check it again. */
@@ -91,7 +90,7 @@ final class LayerVerifier {
     }
 
     private boolean check(Info snapshot, LayerStore.BlobLocator blobs) {
-        String label = snapshot.getLabelsOrDefault(LABEL, "");
+        String label = snapshot.getLabelsOrDefault(SkepLabel.SYNCED.key(), "");
         if (matches(label)) {
             return true;
         }

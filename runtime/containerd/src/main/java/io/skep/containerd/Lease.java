@@ -4,6 +4,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.common.Digests;
+import io.skep.common.label.SkepLabel;
 import io.skep.containerd.leases.AddResourceRequest;
 import io.skep.containerd.leases.CreateRequest;
 import io.skep.containerd.leases.DeleteRequest;
@@ -27,7 +28,6 @@ public final class Lease {
     private static final Duration LIFETIME = Duration.ofHours(24);
     private static final String EXPIRY = "containerd.io/gc.expire";
     private static final String FLAT = "containerd.io/gc.flat";
-    private static final String PURPOSE = "io.skep/purpose";
 
     private final Containerd containerd;
     private final String id;
@@ -54,7 +54,7 @@ public final class Lease {
                                         .truncatedTo(ChronoUnit.SECONDS)
                                         .toString())
                         // Hashed because labels are limited in length.
-                        .putLabels(PURPOSE, hash(purpose))
+                        .putLabels(SkepLabel.LEASE_PURPOSE.key(), hash(purpose))
                         .build());
         return new Lease(containerd, id);
     }
@@ -142,7 +142,7 @@ public final class Lease {
     public void releaseAll(String purpose, boolean now) {
         String wanted = hash(purpose);
         containerd.leases().list(ListRequest.getDefaultInstance()).getLeasesList().stream()
-                .filter(each -> wanted.equals(each.getLabelsMap().get(PURPOSE)))
+                .filter(each -> wanted.equals(each.getLabelsMap().get(SkepLabel.LEASE_PURPOSE.key())))
                 .forEach(each -> release(each.getId(), now));
     }
 

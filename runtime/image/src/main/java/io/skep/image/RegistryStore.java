@@ -2,6 +2,7 @@ package io.skep.image;
 
 import io.skep.common.Digests;
 import io.skep.common.EngineException;
+import io.skep.common.label.SkepLabel;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.Lease;
 import io.skep.image.distribution.DistributionClient;
@@ -43,8 +44,6 @@ public final class RegistryStore {
     /** The host name that denotes the cluster registry in blob requests between nodes. */
     public static final String HOST = "localhost";
 
-    private static final String REPOSITORY_LABEL = "io.skep.registry/";
-    private static final String LEASE_LABEL = "io.skep/registry";
     private static final String UPLOAD = "skep-registry-";
     private static final Duration UPLOAD_LEASE_ROTATION = Duration.ofHours(12);
 
@@ -125,7 +124,8 @@ public final class RegistryStore {
         Map<String, Instant> known = kept;
         if (known == null) {
             known = new HashMap<>();
-            for (String key : Lease.findByLabel(store.containerd(), LEASE_LABEL).values()) {
+            for (String key : Lease.findByLabel(store.containerd(), SkepLabel.REGISTRY_LEASE.key())
+                    .values()) {
                 known.put(key, Instant.EPOCH);
             }
             kept = known;
@@ -203,7 +203,7 @@ public final class RegistryStore {
      */
     public void commitUpload(Upload upload, String digest) throws IOException, InterruptedException {
         contents.commit(upload.reference(), digest, uploadLease());
-        contents.label(digest, Map.of(REPOSITORY_LABEL + upload.repository(), "1"));
+        contents.label(digest, Map.of(SkepLabel.REGISTRY_BLOB.key() + upload.repository(), "1"));
     }
 
     /** Mounts a blob from another repository; returns false if that repository lacks it. */
@@ -215,14 +215,14 @@ public final class RegistryStore {
         if (!contents.has(digest)) {
             return false;
         }
-        contents.label(digest, Map.of(REPOSITORY_LABEL + repository, "1"));
+        contents.label(digest, Map.of(SkepLabel.REGISTRY_BLOB.key() + repository, "1"));
         return true;
     }
 
     /** Returns the size of a blob, if it is stored locally and belongs to the repository. */
     public Optional<Long> size(String repository, String digest) {
         return contents.info(digest)
-                .filter(info -> info.getLabelsMap().containsKey(REPOSITORY_LABEL + repository))
+                .filter(info -> info.getLabelsMap().containsKey(SkepLabel.REGISTRY_BLOB.key() + repository))
                 .map(info -> info.getSize());
     }
 
@@ -283,7 +283,7 @@ public final class RegistryStore {
         List<ContentDescriptor> manifests = sparse ? List.of() : document.manifests();
         ContentDescriptor content = ContentDescriptor.of(document.mediaType(), bytes);
         String key = key(repository, content.digest());
-        Lease lease = Lease.permanent(store.containerd(), leaseId(key), Map.of(LEASE_LABEL, key));
+        Lease lease = Lease.permanent(store.containerd(), leaseId(key), Map.of(SkepLabel.REGISTRY_LEASE.key(), key));
         List<ContentDescriptor> parts =
                 Stream.concat(document.blobs().stream(), manifests.stream()).toList();
         boolean whole = false;
@@ -299,7 +299,7 @@ public final class RegistryStore {
             for (int i = 0; i < parts.size(); i++) {
                 labels.put(ImageStore.REFERS_TO_CONTENT + i, parts.get(i).digest());
             }
-            labels.put(REPOSITORY_LABEL + repository, "1");
+            labels.put(SkepLabel.REGISTRY_BLOB.key() + repository, "1");
             store.store(content, bytes, labels, lease);
             synchronized (this) {
                 all().put(key, clock.instant());
@@ -422,7 +422,7 @@ public final class RegistryStore {
 
     private void fetchBlobs(String repository, ArtifactManifest document, BlobSource source)
             throws IOException, InterruptedException {
-        Map<String, String> label = Map.of(REPOSITORY_LABEL + repository, "1");
+        Map<String, String> label = Map.of(SkepLabel.REGISTRY_BLOB.key() + repository, "1");
         for (ContentDescriptor blob : document.blobs()) {
             var _ = transfers.fetch(source, blob, label, uploadLease(), at -> {}, text -> {});
             contents.label(blob.digest(), label);

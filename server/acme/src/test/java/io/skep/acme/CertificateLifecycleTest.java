@@ -7,8 +7,8 @@ import com.google.protobuf.TextFormat;
 import io.skep.acme.x509.LanCertificateAuthority;
 import io.skep.certs.CredentialException;
 import io.skep.common.Times;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.certificate.CertificatePlan;
-import io.skep.control.certificate.CertificateSecrets;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.CertificateStep;
 import io.skep.control.certificate.CertificateStep.Action;
@@ -221,7 +221,7 @@ class CertificateLifecycleTest {
                 .getAnnotationsBuilder()
                 .setName(id)
                 .putAllLabels(labels)
-                .putLabels(CertificateSecrets.LABEL, "*.example.org");
+                .putLabels(SkepLabel.PROXY_CERTIFICATE.key(), "*.example.org");
         change(transaction -> transaction.put(Kind.SECRET, secret.build()));
         return own.getChain().toStringUtf8();
     }

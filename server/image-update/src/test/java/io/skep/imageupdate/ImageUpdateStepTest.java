@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import io.skep.common.DurationText;
 import io.skep.common.RegistrySettings;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
@@ -325,10 +326,10 @@ class ImageUpdateStepTest {
         spec.getAnnotationsBuilder()
                 .setName("shop_" + name)
                 .putLabels(CallerPermissions.STACK_LABEL, "shop")
-                .putLabels(UpdatedImages.LABEL, policy);
+                .putLabels(SkepLabel.UPDATE.key(), policy);
         for (String setting : settings) {
             String[] parts = setting.split("=", 2);
-            spec.getAnnotationsBuilder().putLabels(UpdatedImages.LABEL + "." + parts[0], parts[1]);
+            spec.getAnnotationsBuilder().putLabels(SkepLabel.UPDATE.key() + "." + parts[0], parts[1]);
         }
         spec.getTaskBuilder().getContainerBuilder().setImage(image);
         spec.getTaskBuilder()

@@ -23,6 +23,7 @@ import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
 import io.skep.common.SteadyClock;
 import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.Manager;
 import io.skep.node.SwarmDirectory.Setup;
@@ -337,7 +338,7 @@ final class RunningNode implements AutoCloseable {
 
     private NodeDescription describe() {
         Map<String, String> labels = new HashMap<>(settings.labels().get());
-        labels.put(HostDescription.LABEL_VERSION, settings.version());
+        labels.put(SkepLabel.VERSION.key(), settings.version());
         TaskExecutor executor = settings.executor();
         NodeDescription host = new HostDescription(
                         settings.version(),

@@ -1,5 +1,6 @@
 package io.skep.registry;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.image.RegistryStore;
 import io.skep.store.ClusterState;
@@ -18,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Decides which repositories of the cluster registry a client may read or write. */
 @FunctionalInterface
 public interface RegistryPermissions {
-    /** The label by which an administrator lets a worker {@code pull} all images, or {@code push} too. */
-    String NODE_LABEL = "io.skep.registry";
+    String NODE_LABEL = SkepLabel.REGISTRY.key();
 
     RegistryPermissions ALL = (_, _) -> Optional.empty();
 
@@ -52,7 +52,7 @@ public interface RegistryPermissions {
             if (node == null) {
                 return Optional.of("this node is no longer a member of the cluster");
             }
-            String granted = node.getSpec().getAnnotations().getLabelsOrDefault(NODE_LABEL, "");
+            String granted = node.getSpec().getAnnotations().getLabelsOrDefault(SkepLabel.REGISTRY.key(), "");
             String needed = change ? "push" : "pull";
             if (node.getRole() == NodeRole.MANAGER
                     || granted.equals("push")
@@ -64,7 +64,8 @@ public interface RegistryPermissions {
                 return Optional.empty();
             }
             return Optional.of("a worker may only pull the images of its tasks; to allow it to " + needed + " "
-                    + repository + " and all other repositories, run: docker node update --label-add " + NODE_LABEL
+                    + repository + " and all other repositories, run: docker node update --label-add "
+                    + SkepLabel.REGISTRY.key()
                     + "=" + needed + " " + DisplayFormat.name(node));
         };
     }

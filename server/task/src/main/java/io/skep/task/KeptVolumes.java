@@ -2,6 +2,7 @@ package io.skep.task;
 
 import com.google.protobuf.Timestamp;
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerStatus;
@@ -24,7 +25,7 @@ final class KeptVolumes {
     /** Adopts the anonymous volumes of the slot's latest container on this node, which may be the task's own. */
     static void takeOver(Task task, Containers containers, Volumes volumes) throws IOException {
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (!mount.getVolumeOptions().containsLabels(MountLabels.KEPT_ANONYMOUS)
+            if (!mount.getVolumeOptions().containsLabels(SkepLabel.VOLUME_ANONYMOUS.key())
                     || !isFirstGeneration(task, mount)) {
                 continue;
             }

@@ -4,6 +4,7 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.common.EngineException;
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.Mount;
 import io.skep.engine.volume.WriterFence;
@@ -54,7 +55,7 @@ final class SharedVolumeAccess implements AutoCloseable {
         CreateContainer.Builder labelled = request.toBuilder();
         for (Mount.Builder mount : labelled.getHostConfigBuilder().getMountsBuilderList()) {
             if (mount.getType().equals("volume") && names.contains(mount.getSource())) {
-                mount.getVolumeOptionsBuilder().putLabels(SharedVolumeTerms.LABEL, SharedVolumeTerms.SHARED);
+                mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), SharedVolumeTerms.SHARED);
             }
         }
         return labelled.build();

@@ -4,7 +4,7 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.common.files.FileTreeSource;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
@@ -128,7 +128,7 @@ final class TaskTrees {
     private static @Nullable Shipment shipment(ContainerRecord container, MountPoint point, boolean strict) {
         for (Mount mount : container.getHostConfig().getMountsList()) {
             Map<String, String> labels = mount.getVolumeOptions().getLabelsMap();
-            if (labels.containsKey(ShippedFiles.TREE)
+            if (labels.containsKey(SkepLabel.FILES.key())
                     && ConfinedRoot.clean(mount.getTarget()).equals(ConfinedRoot.clean(point.getDestination()))) {
                 try {
                     ShippedVersion version = ShippedVersion.of(labels);

@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.common.VolumeWriters;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a task from starting beside another writer of a directory that allows only one: a volume with the label
- * {@value VolumeWriters#LABEL}, or a volume or bind source with the data of a {@link DatabaseKind}.
+ * {@link SkepLabel#VOLUME_WRITERS}, or a volume or bind source with the data of a {@link DatabaseKind}.
  *
  * <p>The node decides, because only it sees the files and the image, and whether a container still runs. Thread-safe.
  */

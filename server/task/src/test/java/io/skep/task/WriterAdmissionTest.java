@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.common.VolumeWriters;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.MountPoint;
@@ -145,17 +146,17 @@ final class WriterAdmissionTest {
     void labelsOverrideTheContent() throws Exception {
         container("first", ContainerStatus.RUNNING);
         ContainerRecord.Builder second = container("second", ContainerStatus.CREATED);
-        volumeLabels.put(VolumeWriters.LABEL, VolumeWriters.ONE);
+        volumeLabels.put(SkepLabel.VOLUME_WRITERS.key(), VolumeWriters.ONE);
         assertWaits(second, "is labelled for one writer");
 
         createFile("PG_VERSION");
-        volumeLabels.put(VolumeWriters.LABEL, VolumeWriters.MANY);
+        volumeLabels.put(SkepLabel.VOLUME_WRITERS.key(), VolumeWriters.MANY);
         assertWaits(second, "PostgreSQL");
         second.getHostConfigBuilder()
                 .addMountsBuilder()
                 .setSource("data")
                 .getVolumeOptionsBuilder()
-                .putLabels(VolumeWriters.LABEL, VolumeWriters.MANY);
+                .putLabels(SkepLabel.VOLUME_WRITERS.key(), VolumeWriters.MANY);
         admit(second);
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.common.files;
 
+import io.skep.common.label.SkepLabel;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,13 +13,7 @@ import java.util.stream.Stream;
  */
 public final class ShippedFiles {
     /** The tree that belongs to the service's version. */
-    public static final String TREE = "io.skep.files";
-
-    /** The tree that fills a writable volume while it is empty. */
-    public static final String SEED = "io.skep.files.seed";
-
-    /** A counter. Each higher value writes both trees over the volume's files once. */
-    public static final String OVERWRITE = "io.skep.files.overwrite";
+    public static final String TREE = SkepLabel.FILES.key();
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
@@ -30,8 +25,8 @@ public final class ShippedFiles {
 
     /** Returns the trees that a mount's volume labels name, the seed first. */
     public static List<String> trees(Map<String, String> labels) {
-        return labels.containsKey(TREE)
-                ? Stream.of(labels.get(SEED), labels.get(TREE))
+        return labels.containsKey(SkepLabel.FILES.key())
+                ? Stream.of(labels.get(SkepLabel.FILES_SEED.key()), labels.get(SkepLabel.FILES.key()))
                         .filter(Objects::nonNull)
                         .toList()
                 : List.of();

@@ -2,6 +2,7 @@ package io.skep.cli.doctor;
 
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
@@ -88,7 +89,7 @@ final class SupportBundle {
                 Map.entry("Role", node.text("Spec", "Role")),
                 Map.entry("Availability", node.text("Spec", "Availability")),
                 Map.entry("EngineVersion", node.text("Description", "Engine", "EngineVersion")),
-                Map.entry("SkepVersion", node.text("Description", "Engine", "Labels", "io.skep.version")),
+                Map.entry("SkepVersion", node.text("Description", "Engine", "Labels", SkepLabel.VERSION.key())),
                 Map.entry("Platform", node.fields("Description", "Platform")),
                 Map.entry("Status", node.fields("Status")),
                 Map.entry("ManagerStatus", node.fields("ManagerStatus")));

@@ -7,6 +7,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -73,7 +74,7 @@ final class ImageUpdateListCommand implements Callable<Integer> {
             return CommandLine.ExitCode.OK;
         }
         if (services.isEmpty()) {
-            terminal.out().println("No service has the label " + UpdatedImages.LABEL + ".");
+            terminal.out().println("No service has the label " + SkepLabel.UPDATE.key() + ".");
         } else {
             print(
                     List.of("SERVICE", "POLICY", "IMAGE", "AVAILABLE", "CHECKED", "STATE"),

@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
@@ -60,7 +61,8 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
                 .filter(service -> !names.isEmpty() || !service.text("Policy").equals("notify"))
                 .toList();
         if (services.isEmpty()) {
-            terminal.out().println("No service has the label " + UpdatedImages.LABEL + " with digest, patch or minor.");
+            terminal.out()
+                    .println("No service has the label " + SkepLabel.UPDATE.key() + " with digest, patch or minor.");
         }
         for (JsonView service : services) {
             if (!awaitUpdates(service)) {

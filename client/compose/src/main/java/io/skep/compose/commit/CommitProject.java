@@ -1,7 +1,7 @@
 package io.skep.compose.commit;
 
 import io.skep.common.JsonView;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
@@ -103,7 +103,7 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
      */
     private static void checkHostPaths(StackModel.Service service, DeployedStack deployed, Diagnostics diagnostics) {
         List<String> shipped = writableMounts(new JsonView(service.spec()))
-                .filter(mount -> mount.has("VolumeOptions", "Labels", ShippedFiles.TREE))
+                .filter(mount -> mount.has("VolumeOptions", "Labels", SkepLabel.FILES.key()))
                 .map(mount -> mount.text("Target"))
                 .toList();
         writableMounts(deployed.specs().getOrDefault(service.name(), JsonView.EMPTY))

@@ -2,6 +2,7 @@ package io.skep.compose.commit;
 
 import io.skep.common.CpuArchitecture;
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,7 +25,7 @@ record NodePlatforms(List<String> all, List<String> buildable) {
             all.add(platform);
             if (node.text("Status", "State").equals("ready")
                     && (node.text("Spec", "Availability").equals("active") || node.flag("ManagerStatus", "Leader"))
-                    && node.has("Description", "Engine", "Labels", "io.skep.version")) {
+                    && node.has("Description", "Engine", "Labels", SkepLabel.VERSION.key())) {
                 buildable.add(platform);
             }
         }

@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.ServiceStep;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ record DeployStages(List<List<ServiceStep>> early, List<ServiceStep> last, Set<S
                 if (job == null
                         || !condition.equalsIgnoreCase(COMPLETED)
                         || !new JsonView(job.spec())
-                                .text("Labels", "io.skep.schedule")
+                                .text("Labels", SkepLabel.SCHEDULE.key())
                                 .isBlank()) {
                     return;
                 }
@@ -95,7 +96,7 @@ record DeployStages(List<List<ServiceStep>> early, List<ServiceStep> last, Set<S
     static Map<String, String> dependencies(Map<String, ?> spec) {
         Map<String, String> conditions = new LinkedHashMap<>();
         for (String entry :
-                new JsonView(spec).text("Labels", "io.skep.depends-on").split(",", -1)) {
+                new JsonView(spec).text("Labels", SkepLabel.DEPENDS_ON.key()).split(",", -1)) {
             if (!entry.isBlank() && !entry.strip().endsWith("?")) {
                 String[] parts = entry.split(":", 2);
                 conditions.put(parts[0].strip(), parts.length == 1 ? "" : parts[1].strip());
@@ -111,7 +112,7 @@ record DeployStages(List<List<ServiceStep>> early, List<ServiceStep> last, Set<S
     private static List<ServiceStep> companionsFirst(List<ServiceStep> stage) {
         Map<String, List<ServiceStep>> byMode = stage.stream()
                 .collect(Collectors.groupingBy(
-                        step -> new JsonView(step.spec()).text("Labels", "io.skep.network-mode")));
+                        step -> new JsonView(step.spec()).text("Labels", SkepLabel.NETWORK_MODE.key())));
         Map<String, ServiceStep> ordered = new LinkedHashMap<>();
         for (ServiceStep step : stage) {
             byMode.getOrDefault(SHARED_NETWORK + step.name(), List.of())

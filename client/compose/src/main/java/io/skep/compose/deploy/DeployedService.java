@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
@@ -80,7 +81,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
     }
 
     boolean isScheduled() {
-        return !spec().text("Labels", "io.skep.schedule").isBlank();
+        return !spec().text("Labels", SkepLabel.SCHEDULE.key()).isBlank();
     }
 
     /** Returns the state to display for a service without tasks. */

@@ -7,7 +7,7 @@ import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import io.skep.common.ShellWords;
 import io.skep.common.files.FileTree;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.ship.GitFiles;
@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class FileShipper {
     private static final int DIFFERENCES_SHOWN_MAX = 5;
-    private static final String SKEP_NODE_LABEL = "io.skep.version";
     private static final Duration INDEX_TIMEOUT = Duration.ofMinutes(3);
 
     /** A shipment that has been read, with the labels of its mounts. */
@@ -106,7 +105,7 @@ final class FileShipper {
         }
         List<String> engines = api.get("/nodes").list().stream()
                 .filter(node -> !node.text("Description", "Hostname").isEmpty()
-                        && !node.texts("Description", "Engine", "Labels").containsKey(SKEP_NODE_LABEL))
+                        && !node.texts("Description", "Engine", "Labels").containsKey(SkepLabel.VERSION.key()))
                 .map(node -> node.text("Description", "Hostname"))
                 .sorted()
                 .toList();
@@ -130,7 +129,7 @@ final class FileShipper {
         if (!Files.exists(Path.of(shipment.location()))) {
             diagnostics.note(shipment.origin(), shipment.path() + " does not exist, and becomes an empty directory");
         }
-        return new Packed(shipment, tree, Map.of(ShippedFiles.TREE, upload(shipment, tree)));
+        return new Packed(shipment, tree, Map.of(SkepLabel.FILES.key(), upload(shipment, tree)));
     }
 
     private Packed writable(Shipment shipment, Map<String, String> deployed) throws IOException {
@@ -145,21 +144,21 @@ final class FileShipper {
         LocalTree tree = read(
                 shipment, path -> path.isEmpty() ? !tracked.isEmpty() : tracked.contains(path), shipment.mountPoints());
         Map<String, String> labels = new HashMap<>(deployed);
-        labels.keySet().retainAll(Set.of(ShippedFiles.SEED, ShippedFiles.OVERWRITE));
-        labels.put(ShippedFiles.TREE, upload(shipment, tree));
+        labels.keySet().retainAll(Set.of(SkepLabel.FILES_SEED.key(), SkepLabel.FILES_OVERWRITE.key()));
+        labels.put(SkepLabel.FILES.key(), upload(shipment, tree));
         if (!shipment.overwrite().isEmpty()) {
             LocalTree seed = read(shipment, path -> isOverwritten(shipment, path), shipment.mountPoints());
             // The counter is lost when the services are removed but the volume remains, so the current time is its
             // minimum.
-            long counter = Long.parseLong(labels.getOrDefault(ShippedFiles.OVERWRITE, "0")) + 1;
-            labels.put(ShippedFiles.SEED, upload(shipment, seed));
+            long counter = Long.parseLong(labels.getOrDefault(SkepLabel.FILES_OVERWRITE.key(), "0")) + 1;
+            labels.put(SkepLabel.FILES_SEED.key(), upload(shipment, seed));
             labels.put(
-                    ShippedFiles.OVERWRITE,
+                    SkepLabel.FILES_OVERWRITE.key(),
                     String.valueOf(Math.max(counter, options.clock().instant().getEpochSecond())));
-        } else if (!hasData(shipment, tracked) && !labels.containsKey(ShippedFiles.OVERWRITE)) {
+        } else if (!hasData(shipment, tracked) && !labels.containsKey(SkepLabel.FILES_OVERWRITE.key())) {
             LocalTree seed = read(shipment, _ -> true, shipment.mountPoints());
             if (!seed.digest().equals(tree.digest())) {
-                labels.put(ShippedFiles.SEED, upload(shipment, seed));
+                labels.put(SkepLabel.FILES_SEED.key(), upload(shipment, seed));
             }
         }
         return new Packed(shipment, tree, labels);
@@ -276,10 +275,10 @@ final class FileShipper {
         for (JsonView mount : spec.list(TASK, CONTAINER, "Mounts")) {
             Map<String, String> labels = mount.texts("VolumeOptions", "Labels");
             Map<String, ?> result = mount.fields();
-            if (labels.containsKey(ShippedFiles.TREE)) {
+            if (labels.containsKey(SkepLabel.FILES.key())) {
                 String source = mount.text("Source");
-                String version = version(labels.getOrDefault(ShippedFiles.TREE, ""));
-                labels.keySet().removeIf(label -> label.startsWith(ShippedFiles.TREE));
+                String version = version(labels.getOrDefault(SkepLabel.FILES.key(), ""));
+                labels.keySet().removeIf(label -> label.startsWith(SkepLabel.FILES.key()));
                 result = SpecEdits.with(result, labels, "VolumeOptions", "Labels");
                 result = SpecEdits.with(result, source.replace(version, ""), "Source");
             }
@@ -302,7 +301,7 @@ final class FileShipper {
         Set<String> listed = new HashSet<>();
         for (JsonView mount : new JsonView(spec).list(TASK, CONTAINER, "Mounts")) {
             Packed files = packed(mount);
-            String old = before.getOrDefault(mount.text("Target"), Map.of()).get(ShippedFiles.TREE);
+            String old = before.getOrDefault(mount.text("Target"), Map.of()).get(SkepLabel.FILES.key());
             if (files == null || !listed.add(files.shipment().key())) {
                 continue;
             }
@@ -322,7 +321,7 @@ final class FileShipper {
     }
 
     private String summary(Packed files) {
-        FileUploads.Upload seed = uploads.get(files.labels().getOrDefault(ShippedFiles.SEED, ""));
+        FileUploads.Upload seed = uploads.get(files.labels().getOrDefault(SkepLabel.FILES_SEED.key(), ""));
         List<FileTree.Entry> entries = (seed == null ? files.tree() : seed.tree()).entries();
         long count = entries.stream()
                 .filter(entry -> entry.kind() != FileTree.Kind.DIRECTORY)
@@ -360,7 +359,7 @@ final class FileShipper {
     }
 
     private @Nullable Packed packed(JsonView mount) {
-        return packed.get(mount.text("VolumeOptions", "Labels", ShippedFiles.TREE));
+        return packed.get(mount.text("VolumeOptions", "Labels", SkepLabel.FILES.key()));
     }
 
     /** The project's files cannot be shipped. Other exceptions are failures of the API. */

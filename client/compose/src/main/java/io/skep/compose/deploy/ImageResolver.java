@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
@@ -33,18 +34,18 @@ final class ImageResolver {
         String image = ServiceImage.familiar(service.image());
         ServiceImage current = ServiceImage.of(deployed);
         boolean same = service.image().equals(deployed.text("Labels", StackModel.IMAGE));
-        String policy = new JsonView(service.spec()).text("Labels", UpdatedImages.LABEL);
+        String policy = new JsonView(service.spec()).text("Labels", SkepLabel.UPDATE.key());
         if (UpdatedImages.keeps(
                 policy, deployed.text("Labels", StackModel.IMAGE), service.image(), current.reference())) {
             return current;
         }
         if (same
-                && deployed.has("Labels", UpdatedImages.LABEL)
+                && deployed.has("Labels", SkepLabel.UPDATE.key())
                 && UpdatedImages.isNewerVersion(current.reference(), image)) {
             String running = current.reference().split("@", 2)[0];
             diagnostics.error(
                     service.origin().get("image"),
-                    "without the label " + UpdatedImages.LABEL + ", the service would return from " + running
+                    "without the label " + SkepLabel.UPDATE.key() + ", the service would return from " + running
                             + " to an older version, which may not read its data; set the image to " + running);
         }
         ServiceImage fallback = same ? current : new ServiceImage(image, List.of());

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.common.JsonView;
 import io.skep.common.StackRecords;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.util.Base64;
@@ -19,13 +20,6 @@ import java.util.stream.Collectors;
  * the managers keep the files and the old versions that it names.
  */
 final class RollbackRecords {
-    /**
-     * Set until the deployment has succeeded or is rolled back. While it is set, the next deployment extends the
-     * record.
-     */
-    private static final String UNFINISHED = "io.skep.deploy.unfinished";
-
-    private static final String KEPT_FILES = "io.skep.files.keep";
 
     private final StackApi api;
     private final String stack;
@@ -53,11 +47,11 @@ final class RollbackRecords {
         Map<String, String> labels = new HashMap<>(Map.of(
                 StackModel.NAMESPACE,
                 stack,
-                UNFINISHED,
+                SkepLabel.DEPLOY_UNFINISHED.key(),
                 "true",
-                KEPT_FILES,
+                SkepLabel.FILES_KEEP.key(),
                 trees(record),
-                StackRecords.KEPT_VERSIONS,
+                SkepLabel.VERSIONS_KEEP.key(),
                 record.data().stream().map(RollbackRecord.DataEntry::id).collect(Collectors.joining(","))));
         labels.values().removeIf(String::isEmpty);
         api.post(
@@ -75,7 +69,7 @@ final class RollbackRecords {
         for (JsonView config : configs()) {
             if (isUnfinished(config)) {
                 Map<String, String> labels = config.texts("Spec", "Labels");
-                labels.remove(UNFINISHED);
+                labels.remove(SkepLabel.DEPLOY_UNFINISHED.key());
                 api.update("/configs/" + config.text("ID"), Map.of("Name", name(config), "Labels", labels), "");
             }
         }
@@ -116,7 +110,7 @@ final class RollbackRecords {
     }
 
     private static boolean isUnfinished(JsonView config) {
-        return !config.text("Spec", "Labels", UNFINISHED).isEmpty();
+        return !config.text("Spec", "Labels", SkepLabel.DEPLOY_UNFINISHED.key()).isEmpty();
     }
 
     private static String name(JsonView config) {

@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.RollbackRecord.DataEntry;
 import io.skep.compose.deploy.RollbackRecord.ServiceEntry;
 import io.skep.compose.deploy.StackChange.Action;
@@ -200,11 +201,13 @@ public final class StackDeployer {
                 resources.add("port " + number.intValue());
             }
         }
-        for (String port : spec.text("Labels", "io.skep.ports").split(",", -1)) {
+        for (String port : spec.text("Labels", SkepLabel.PORTS.key()).split(",", -1)) {
             resources.add(port.replaceFirst(".*:([0-9]+):.*", "port $1"));
         }
-        Collections.addAll(resources, spec.text("Labels", "io.skep.addresses").split(",", -1));
-        Collections.addAll(resources, spec.text("Labels", "io.skep.proxy.host").split("[,\\s]+", -1));
+        Collections.addAll(
+                resources, spec.text("Labels", SkepLabel.ADDRESSES.key()).split(",", -1));
+        Collections.addAll(
+                resources, spec.text("Labels", SkepLabel.PROXY_HOST.key()).split("[,\\s]+", -1));
         for (JsonView mount : spec.list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
             if (!mount.flag("ReadOnly")) {
                 resources.add(mount.text("Source"));

@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
@@ -126,7 +127,8 @@ public final class StackListing {
             ports.add("*:" + (published == 0 ? "*" : String.valueOf(published)) + "->" + port.number("TargetPort") + "/"
                     + port.text("Protocol"));
         }
-        for (String entry : service.text("Spec", "Labels", "io.skep.ports").split(",", -1)) {
+        for (String entry :
+                service.text("Spec", "Labels", SkepLabel.PORTS.key()).split(",", -1)) {
             String port = entry.strip();
             int target = port.lastIndexOf(':');
             if (target > 0) {

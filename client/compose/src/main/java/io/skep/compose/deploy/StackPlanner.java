@@ -5,6 +5,7 @@ import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.deploy.StackPlan.DataStep;
@@ -263,7 +264,7 @@ public final class StackPlanner {
     }
 
     private static boolean isPassiveLabel(Field field) {
-        return Stream.concat(Stream.of(StackModel.ALIASES), MountLabels.ALL.stream())
+        return Stream.concat(Stream.of(SkepLabel.ALIASES.key()), MountLabels.ALL.stream())
                 .anyMatch(label -> field.path().equals("Labels." + label));
     }
 
@@ -320,7 +321,7 @@ public final class StackPlanner {
         Action action = fields.isEmpty() ? Action.UNCHANGED : Action.UPDATE;
         if (action == Action.UPDATE
                 && current.isJob()
-                && new JsonView(spec).text("Labels", "io.skep.schedule").isBlank()) {
+                && new JsonView(spec).text("Labels", SkepLabel.SCHEDULE.key()).isBlank()) {
             fields.add(new Field("Job", "", "runs again"));
         }
         StackChange change = new StackChange("service", candidate.service().name(), action, fields, restarted);

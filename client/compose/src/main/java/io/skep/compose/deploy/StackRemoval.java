@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
@@ -109,7 +110,7 @@ public final class StackRemoval {
             for (JsonView mount : service.list("Spec", SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
                 if (mount.text("Type").equals("volume")
                         && !mount.text("Source").isEmpty()
-                        && !mount.text("VolumeOptions", "Labels", "io.skep.volume")
+                        && !mount.text("VolumeOptions", "Labels", SkepLabel.VOLUME.key())
                                 .equals("ephemeral")) {
                     names.add(mount.text("Source"));
                 }

@@ -2,6 +2,7 @@ package io.skep.compose.spec;
 
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,13 +52,13 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
     }
 
     /**
-     * Whether a service is deployed without {@link MountLabels#VOLUMES}, and the volume policy has pinned all the given
+     * Whether a service is deployed without {@link SkepLabel#VOLUMES}, and the volume policy has pinned all the given
      * volumes.
      */
     boolean keepsWithoutLabel(String service, List<JsonView> volumeMounts) {
         JsonView deployed = specs.get(service);
         return deployed != null
-                && !deployed.texts("Labels").containsKey(MountLabels.VOLUMES)
+                && !deployed.texts("Labels").containsKey(SkepLabel.VOLUMES.key())
                 && volumeMounts.stream().allMatch(mount -> pinnedVolumes.contains(mount.text("Source")));
     }
 

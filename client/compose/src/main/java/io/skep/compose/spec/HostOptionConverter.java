@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectPaths;
 import java.util.ArrayList;
@@ -34,16 +35,16 @@ final class HostOptionConverter {
             }
         }
         runtime(service);
-        label("devices", String.join(",", devices));
-        label("privileged", service.get("privileged").flag() ? "true" : "");
+        label(SkepLabel.DEVICES, String.join(",", devices));
+        label(SkepLabel.PRIVILEGED, service.get("privileged").flag() ? "true" : "");
         label(
-                "shm-size",
+                SkepLabel.SHM_SIZE,
                 service.get("shm_size").number() > 0
                         ? String.valueOf(service.get("shm_size").number())
                         : "");
-        label("group-add", String.join(",", service.get("group_add").texts()));
-        namespace("pid", service.get("pid"), Set.of("host"));
-        namespace("ipc", service.get("ipc"), Set.of("host", "private", "shareable", "none"));
+        label(SkepLabel.GROUP_ADD, String.join(",", service.get("group_add").texts()));
+        namespace(SkepLabel.PID, service.get("pid"), Set.of("host"));
+        namespace(SkepLabel.IPC, service.get("ipc"), Set.of("host", "private", "shareable", "none"));
         securityOptions(service.get("security_opt"));
     }
 
@@ -55,9 +56,9 @@ final class HostOptionConverter {
         return privileges;
     }
 
-    private void label(String name, String value) {
+    private void label(SkepLabel label, String value) {
         if (!value.isEmpty()) {
-            labels.put("io.skep." + name, value);
+            labels.put(label.key(), value);
         }
     }
 
@@ -84,14 +85,14 @@ final class HostOptionConverter {
             for (String id : request.get("device_ids").texts()) {
                 devices.add(id.contains("=") ? id : vendor + ".com/gpu=" + id);
             }
-        } else if (labels.containsKey("io.skep.gpus")) {
+        } else if (labels.containsKey(SkepLabel.GPUS.key())) {
             scope.diagnostics().error(request, "a service can request a number of GPUs only once");
         } else if (!count.isSet()
                 || count.text().equalsIgnoreCase("all")
                 || count.text().equals("-1")) {
-            label("gpus", "all");
+            label(SkepLabel.GPUS, "all");
         } else if (count.text().matches("[0-9]{1,4}")) {
-            label("gpus", count.text());
+            label(SkepLabel.GPUS, count.text());
         } else {
             scope.diagnostics().error(count, "invalid value \"" + count.text() + "\": expected all or a number");
         }
@@ -103,12 +104,12 @@ final class HostOptionConverter {
         if (runtime.text().matches("runc|crun|io\\.containerd\\.runc\\.v2")) {
             scope.diagnostics().note(runtime, "has no effect: tasks use the default runtime of their node");
         } else if (runtime.text().equals("nvidia")) {
-            if (labels.containsKey("io.skep.gpus") || devices.stream().anyMatch(name -> name.contains("/gpu="))) {
+            if (labels.containsKey(SkepLabel.GPUS.key()) || devices.stream().anyMatch(name -> name.contains("/gpu="))) {
                 return;
             }
             ComposeNode visible = service.get("environment").get("NVIDIA_VISIBLE_DEVICES");
             if (!visible.isPresent() || visible.text().equals("all")) {
-                label("gpus", "all");
+                label(SkepLabel.GPUS, "all");
             } else if (!visible.text().matches("|void|none")) {
                 for (String id : visible.text().split("\\s*,\\s*", -1)) {
                     devices.add(id.contains("=") ? id : "nvidia.com/gpu=" + id);
@@ -123,9 +124,9 @@ final class HostOptionConverter {
         }
     }
 
-    private void namespace(String name, ComposeNode mode, Set<String> supported) {
+    private void namespace(SkepLabel label, ComposeNode mode, Set<String> supported) {
         if (supported.contains(mode.text())) {
-            label(name, mode.text());
+            label(label, mode.text());
         } else if (mode.isSet()) {
             scope.diagnostics().unsupported(mode, "tasks cannot join another container's namespace; use host");
         }
@@ -153,6 +154,6 @@ final class HostOptionConverter {
             }
         }
         privileges.objectUnlessEmpty("SELinuxContext", selinux);
-        label("security-opt", String.join(",", others));
+        label(SkepLabel.SECURITY_OPT, String.join(",", others));
     }
 }

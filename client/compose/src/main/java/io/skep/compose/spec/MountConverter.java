@@ -5,6 +5,7 @@ import static io.skep.compose.spec.RelativeSources.isRelative;
 import io.skep.common.ByteSizes;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.file.ProjectPaths;
@@ -264,7 +265,7 @@ final class MountConverter {
                                     + (hasFiles ? "; the files in the directory are not copied" : ""));
         }
         Map<String, String> labels =
-                Map.of(StackModel.NAMESPACE, scope.project().name(), "io.skep.volume", "pinned");
+                Map.of(StackModel.NAMESPACE, scope.project().name(), SkepLabel.VOLUME.key(), "pinned");
         return spec.put("Type", "volume")
                 .put("Source", name)
                 .object("VolumeOptions", new SpecFields().put("Labels", labels))

@@ -2,7 +2,7 @@ package io.skep.compose.spec;
 
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -44,8 +44,8 @@ final class MountLabeler {
             JsonView spec = new JsonView(service.spec());
             Set<String> own = new HashSet<>(paths(spec));
             own.add("service:" + service.name());
-            if (spec.text("Labels", "io.skep.network-mode").startsWith("service:")) {
-                own.add(spec.text("Labels", "io.skep.network-mode"));
+            if (spec.text("Labels", SkepLabel.NETWORK_MODE.key()).startsWith("service:")) {
+                own.add(spec.text("Labels", SkepLabel.NETWORK_MODE.key()));
             }
             for (JsonView mount : mounts(spec, "volume")) {
                 String name = mount.text("Source");
@@ -82,7 +82,7 @@ final class MountLabeler {
         JsonView options = mount.at("VolumeOptions");
         return options.text("DriverConfig", "Name").matches("|local")
                 && options.text("DriverConfig", "Options", "device").isEmpty()
-                && options.text("Labels", "io.skep.volume").matches("|pinned");
+                && options.text("Labels", SkepLabel.VOLUME.key()).matches("|pinned");
     }
 
     /** Returns the sources of a service's bind mounts that may hold data, and that a label can list. */
@@ -112,16 +112,16 @@ final class MountLabeler {
         Map<String, String> labels = new LinkedHashMap<>();
         List<JsonView> volumes = mounts(spec, "volume").stream()
                 .filter(mount -> isPinnable(mount)
-                        && mount.text("VolumeOptions", "Labels", "io.skep.volume")
+                        && mount.text("VolumeOptions", "Labels", SkepLabel.VOLUME.key())
                                 .isEmpty()
-                        && mount.text("VolumeOptions", "Labels", ShippedFiles.TREE)
+                        && mount.text("VolumeOptions", "Labels", SkepLabel.FILES.key())
                                 .isEmpty())
                 .toList();
         if (!volumes.isEmpty() && !deployed.keepsWithoutLabel(service.name(), volumes)) {
-            labels.put(MountLabels.VOLUMES, MountLabels.KEEP);
+            labels.put(SkepLabel.VOLUMES.key(), MountLabels.KEEP);
             putList(
                     labels,
-                    MountLabels.COMMON_VOLUMES,
+                    SkepLabel.VOLUMES_COMMON.key(),
                     volumes.stream()
                             .map(mount -> mount.text("Source"))
                             .filter(commonVolumes::contains)
@@ -132,12 +132,12 @@ final class MountLabeler {
                 .filter(tie -> tie.startsWith("/") && !own.contains(tie))
                 .toList();
         if (!near.isEmpty() || mounts(spec, "bind").stream().anyMatch(MountLabeler::isLocated)) {
-            labels.put(MountLabels.BINDS, MountLabels.LOCATE);
+            labels.put(SkepLabel.BINDS.key(), MountLabels.LOCATE);
             putList(
                     labels,
-                    MountLabels.CREATED_BINDS,
+                    SkepLabel.BINDS_CREATE.key(),
                     own.stream().filter(creatablePaths::contains).toList());
-            putList(labels, MountLabels.NEAR_BINDS, near);
+            putList(labels, SkepLabel.BINDS_NEAR.key(), near);
         }
         if (labels.isEmpty()) {
             return service;

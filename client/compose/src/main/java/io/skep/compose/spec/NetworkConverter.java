@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,7 +15,6 @@ import java.util.stream.Stream;
 
 /** Converts the network attachments of services, and collects the networks that they use. */
 final class NetworkConverter {
-    static final String ADDRESSES = "io.skep.addresses";
 
     private static final String BRIDGE_OPTION = "com.docker.network.bridge.";
     private static final Pattern DNS_NAME = Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62}){0,9}");
@@ -101,14 +101,15 @@ final class NetworkConverter {
         String provider = ServiceNetworkMode.provider(scope.project().services(), service);
         if (provider != null || mode.text().equals("none")) {
             requireUpgraded(mode);
-            labels.put("io.skep.network-mode", provider == null ? "none" : "service:" + scope.serviceName(provider));
+            labels.put(
+                    SkepLabel.NETWORK_MODE.key(), provider == null ? "none" : "service:" + scope.serviceName(provider));
         }
         service.get("networks")
                 .members()
                 .forEach((network, attachment) -> fixedAddresses(attachment).forEach(address -> {
                     requireUpgraded(address);
                     labels.merge(
-                            ADDRESSES,
+                            SkepLabel.ADDRESSES.key(),
                             scope.name("networks", network) + "=" + address.text(),
                             (others, entry) -> others + "," + entry);
                 }));
@@ -120,7 +121,7 @@ final class NetworkConverter {
                 .toList();
         boolean attached = !mode.isSet() || mode.text().equals("default");
         if (scope.deployed().upgraded() && attached && !names.isEmpty()) {
-            labels.put(StackModel.ALIASES, String.join(",", names));
+            labels.put(SkepLabel.ALIASES.key(), String.join(",", names));
         }
         return labels;
     }
@@ -167,7 +168,10 @@ final class NetworkConverter {
     }
 
     private List<Map<String, Object>> listedAttachments(String key, ComposeNode service, Set<String> extra) {
-        if (service.get("deploy").get("labels").get("io.skep.network-mode").isSet()
+        if (service.get("deploy")
+                        .get("labels")
+                        .get(SkepLabel.NETWORK_MODE.key())
+                        .isSet()
                 && !service.get("networks").isSet()) {
             return List.of();
         }
@@ -244,7 +248,7 @@ final class NetworkConverter {
                 .toList();
         Map<String, String> labels = scope.labels(network.get("labels"));
         if (reserved.containsKey(name)) {
-            labels.putIfAbsent("io.skep.reserved", String.join(",", reserved.get(name)));
+            labels.putIfAbsent(SkepLabel.RESERVED.key(), String.join(",", reserved.get(name)));
         }
         SpecFields spec = new SpecFields()
                 .put("Name", name)

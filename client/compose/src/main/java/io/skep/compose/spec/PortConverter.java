@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.PortRange;
 import java.util.Comparator;
@@ -68,7 +69,7 @@ final class PortConverter {
                         .put("PublishMode", port.getKey().mode())
                         .toMap())
                 .toList();
-        return new Ports(specs, bound.isEmpty() ? Map.of() : Map.of("io.skep.ports", String.join(",", bound)));
+        return new Ports(specs, bound.isEmpty() ? Map.of() : Map.of(SkepLabel.PORTS.key(), String.join(",", bound)));
     }
 
     /**

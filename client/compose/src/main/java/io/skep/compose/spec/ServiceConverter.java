@@ -5,6 +5,7 @@ import io.skep.common.EngineException;
 import io.skep.common.ReferenceGrammar;
 import io.skep.common.Template;
 import io.skep.common.TemplateContext;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.spec.StackModel.DataKind;
 import java.util.ArrayList;
@@ -62,12 +63,12 @@ final class ServiceConverter {
         Map<String, String> networkLabels = networks.labels(key, service);
         Stream.of(host.labels(), published.labels(), networkLabels).forEach(each -> each.forEach(labels::putIfAbsent));
         // The name of a service with a fixed address has to resolve to that address, not to a virtual IP.
-        boolean direct = networkLabels.containsKey(NetworkConverter.ADDRESSES) && !published.hasIngress();
+        boolean direct = networkLabels.containsKey(SkepLabel.ADDRESSES.key()) && !published.hasIngress();
         if (!dependencies.label(key).isEmpty()) {
-            labels.putIfAbsent("io.skep.depends-on", dependencies.label(key));
+            labels.putIfAbsent(SkepLabel.DEPENDS_ON.key(), dependencies.label(key));
         }
-        boolean impliedJob =
-                !deploy.get("mode").isSet() && (dependencies.isOneShot(key) || labels.containsKey("io.skep.schedule"));
+        boolean impliedJob = !deploy.get("mode").isSet()
+                && (dependencies.isOneShot(key) || labels.containsKey(SkepLabel.SCHEDULE.key()));
         String mode = impliedJob ? "replicated-job" : deploy.get("mode").text();
         boolean job = mode.endsWith("-job");
         if (job && deploy.get("update_config").isPresent()) {
@@ -148,7 +149,7 @@ final class ServiceConverter {
             configs.add(Map.of("Runtime", Map.of(), "ConfigName", name));
         }
         service.get("labels").members().forEach((name, label) -> {
-            if (name.startsWith("io.skep.") && !name.equals("io.skep.name")) {
+            if (name.startsWith(SkepLabel.PREFIX) && !name.equals(SkepLabel.NAME.key())) {
                 scope.diagnostics().note(label, "has no effect on a container; move it to deploy.labels");
             }
         });

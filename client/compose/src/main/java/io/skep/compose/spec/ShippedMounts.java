@@ -4,7 +4,7 @@ import static io.skep.compose.spec.RelativeSources.below;
 import static io.skep.compose.spec.RelativeSources.withParents;
 
 import io.skep.common.JsonView;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.spec.Shipment.Kind;
@@ -54,7 +54,7 @@ final class ShippedMounts {
                 .collect(Collectors.toSet());
         scope.deployed()
                 .mounts()
-                .forEach(mount -> (mount.text("VolumeOptions", "Labels", ShippedFiles.TREE)
+                .forEach(mount -> (mount.text("VolumeOptions", "Labels", SkepLabel.FILES.key())
                                         .isEmpty()
                                 ? plainVolumes
                                 : shippedVolumes)
@@ -232,9 +232,9 @@ final class ShippedMounts {
     private Map<String, Object> mount(Shipment shipment, String target, boolean readOnly, String subpath) {
         Map<String, String> labels = new LinkedHashMap<>();
         labels.put(StackModel.NAMESPACE, scope.project().name());
-        labels.put(ShippedFiles.TREE, shipment.key());
+        labels.put(SkepLabel.FILES.key(), shipment.key());
         if (shipment.kind() != Kind.PER_TASK) {
-            labels.put("io.skep.volume", shipment.kind() == Kind.WRITABLE ? "pinned" : "ephemeral");
+            labels.put(SkepLabel.VOLUME.key(), shipment.kind() == Kind.WRITABLE ? "pinned" : "ephemeral");
         }
         SpecFields spec = new SpecFields()
                 .put("Type", "volume")

@@ -27,9 +27,6 @@ public record StackModel(
     /** The label with a service's image as the file names it. */
     public static final String IMAGE = "com.docker.stack.image";
 
-    /** The label with more DNS names of a service. It is not part of the task spec, so a change restarts nothing. */
-    public static final String ALIASES = "io.skep.aliases";
-
     /** A network, with the body of the request that creates it. */
     public record Network(String name, ComposeNode origin, boolean external, Map<String, Object> spec) {}
 

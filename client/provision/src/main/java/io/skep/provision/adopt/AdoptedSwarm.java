@@ -1,6 +1,7 @@
 package io.skep.provision.adopt;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
@@ -222,7 +223,7 @@ final class AdoptedSwarm {
     }
 
     static boolean runsSkep(JsonView node) {
-        return node.fields("Description", "Engine", "Labels").containsKey("io.skep.version");
+        return node.fields("Description", "Engine", "Labels").containsKey(SkepLabel.VERSION.key());
     }
 
     private static boolean isInQuorum(JsonView node) {

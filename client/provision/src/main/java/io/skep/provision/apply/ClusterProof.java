@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.provision.host.LinuxDockerHost;
@@ -28,9 +29,9 @@ import org.apache.commons.compress.archivers.tar.TarConstants;
  * systemd-socket-activate from read-only mounts, as an unprivileged user.
  */
 final class ClusterProof {
-    private static final String LABEL = "io.skep.cluster.probe";
     private static final String IMAGE = "skep-cluster-probe:1";
-    private static final String FILTER = "?filters=" + ApiRequest.encode("{\"label\":[\"" + LABEL + "\"]}");
+    private static final String FILTER =
+            "?filters=" + ApiRequest.encode("{\"label\":[\"" + SkepLabel.CLUSTER_PROBE.key() + "\"]}");
     private static final int PORT = 8080;
 
     private static final String SERVE =
@@ -75,7 +76,9 @@ final class ClusterProof {
             return;
         }
         try {
-            manager.post("/networks/create", Map.of("Name", name, "Driver", "overlay", "Labels", Map.of(LABEL, "")));
+            manager.post(
+                    "/networks/create",
+                    Map.of("Name", name, "Driver", "overlay", "Labels", Map.of(SkepLabel.CLUSTER_PROBE.key(), "")));
             List<Integer> ports = new ArrayList<>();
             for (int i = 0; i < ring.size(); i++) {
                 manager.post("/services/create", service(ring, i, images.getOrDefault(ring.get(i), IMAGE)));
@@ -193,7 +196,7 @@ final class ClusterProof {
                 mounts);
         return Map.of(
                 "Name", name + "-" + index,
-                "Labels", Map.of(LABEL, ""),
+                "Labels", Map.of(SkepLabel.CLUSTER_PROBE.key(), ""),
                 "TaskTemplate",
                         Map.of(
                                 "ContainerSpec", container,

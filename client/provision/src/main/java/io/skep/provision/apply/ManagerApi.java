@@ -2,6 +2,7 @@ package io.skep.provision.apply;
 
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -18,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The cluster commands that provisioning sends to a manager. */
 public record ManagerApi(ApiClient api) {
-    /** The swarm's label for the heartbeat period to restore, in nanoseconds. It outlasts an interrupted run. */
-    private static final String HEARTBEAT_LABEL = "io.skep.cluster.heartbeat";
 
     private static final Duration RAISED_HEARTBEAT = Duration.ofMinutes(2);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
@@ -48,7 +47,7 @@ public record ManagerApi(ApiClient api) {
                 api.find("/skep/backup"),
                 api.find(ProxySetup.PATH),
                 api.find(ProxySetup.ACME_PATH),
-                swarm.at("Spec", "Labels", HEARTBEAT_LABEL).value() != null);
+                swarm.at("Spec", "Labels", SkepLabel.CLUSTER_HEARTBEAT.key()).value() != null);
     }
 
     /** Returns the names of the pinned volumes, by the ID of their owner. */
@@ -84,7 +83,7 @@ public record ManagerApi(ApiClient api) {
             JsonView view = new JsonView(spec);
             Map<String, String> labels = view.texts("Labels");
             long period = view.number("Dispatcher", "HeartbeatPeriod");
-            labels.putIfAbsent(HEARTBEAT_LABEL, Long.toString(period));
+            labels.putIfAbsent(SkepLabel.CLUSTER_HEARTBEAT.key(), Long.toString(period));
             spec.put("Labels", labels);
             spec.put("Dispatcher", Map.of("HeartbeatPeriod", Math.max(period, RAISED_HEARTBEAT.toNanos())));
         });
@@ -94,7 +93,7 @@ public record ManagerApi(ApiClient api) {
     public void restoreHeartbeat() throws IOException {
         update("/swarm", spec -> {
             Map<String, String> labels = new JsonView(spec).texts("Labels");
-            String period = labels.remove(HEARTBEAT_LABEL);
+            String period = labels.remove(SkepLabel.CLUSTER_HEARTBEAT.key());
             spec.put("Labels", labels);
             if (period != null && period.matches("\\d{1,18}")) {
                 spec.put("Dispatcher", Map.of("HeartbeatPeriod", Long.parseLong(period)));

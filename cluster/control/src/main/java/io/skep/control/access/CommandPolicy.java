@@ -1,6 +1,7 @@
 package io.skep.control.access;
 
 import com.google.protobuf.Message;
+import io.skep.control.model.ObjectLabels;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.store.ClusterState;
@@ -66,6 +67,15 @@ public final class CommandPolicy {
     }
 
     private @Nullable Denial denial(Command command) {
+        Denial denial = denialByKind(command);
+        if (denial != null) {
+            return denial;
+        }
+        String reason = LabelPolicy.denial(ObjectLabels.setBy(state, command));
+        return reason == null ? null : denied(reason);
+    }
+
+    private @Nullable Denial denialByKind(Command command) {
         return switch (command.getKindCase()) {
             case CREATE_SERVICE -> create(command.getCreateService().getSpec());
             case UPDATE_SERVICE -> update(command.getUpdateService());

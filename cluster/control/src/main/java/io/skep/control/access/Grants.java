@@ -2,6 +2,7 @@ package io.skep.control.access;
 
 import io.skep.common.Capabilities;
 import io.skep.common.EditDistance;
+import io.skep.control.model.HostOptionLabel;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -11,7 +12,7 @@ import java.util.stream.Stream;
 /** The values of {@code --allow}: {@code KIND:NAME}, {@code environment} or {@code privileged}. */
 public final class Grants {
     private static final List<String> KINDS = Stream.concat(
-                    HostOptionPolicy.KINDS.stream(),
+                    HostOptionPolicy.KINDS.keySet().stream(),
                     Stream.of(
                             "capability",
                             "config",
@@ -55,8 +56,9 @@ public final class Grants {
                 KINDS.contains(kind) && !name.isEmpty(),
                 "expected " + CallerPermissions.ENVIRONMENT + ", " + HostOptionPolicy.PRIVILEGED
                         + ", or KIND:NAME where KIND is one of " + String.join(", ", KINDS));
-        if (HostOptionPolicy.KINDS.contains(kind)) {
-            return kind + ":" + HostOptionPolicy.validated(kind, name);
+        HostOptionLabel option = HostOptionPolicy.KINDS.get(kind);
+        if (option != null) {
+            return kind + ":" + HostOptionPolicy.validated(option, name);
         }
         switch (kind) {
             case "capability" -> {

@@ -1,20 +1,30 @@
 package io.skep.control.access;
 
+import static io.skep.control.model.HostOptionLabel.DEVICES;
+import static io.skep.control.model.HostOptionLabel.GPUS;
+import static io.skep.control.model.HostOptionLabel.GROUP_ADD;
+import static io.skep.control.model.HostOptionLabel.IPC;
+import static io.skep.control.model.HostOptionLabel.PID;
+import static io.skep.control.model.HostOptionLabel.SECURITY_OPT;
+import static io.skep.control.model.HostOptionLabel.SHM_SIZE;
+
 import io.skep.common.CdiNames;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.wire.HostOptions;
-import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Requires a grant for each of a service's {@link HostOptions}, and validates those grants. */
 final class HostOptionPolicy {
-    static final String PRIVILEGED = "privileged";
+    static final String PRIVILEGED = HostOptionLabel.PRIVILEGED.grant();
 
-    /** Not {@code device}: those grants name generic resources, and stored ones must not gain a meaning. */
-    private static final String DEVICE = "host-device";
-
-    static final List<String> KINDS = List.of(DEVICE, "gpus", "group-add", "ipc", "pid", "security-opt", "shm-size");
+    /** The options with a kind of grant of their own, by that kind. */
+    static final Map<String, HostOptionLabel> KINDS = Stream.of(
+                    DEVICES, GPUS, GROUP_ADD, IPC, PID, SECURITY_OPT, SHM_SIZE)
+            .collect(Collectors.toUnmodifiableMap(HostOptionLabel::grant, option -> option));
 
     private HostOptionPolicy() {}
 
@@ -26,52 +36,50 @@ final class HostOptionPolicy {
         }
         for (HostOptions.Device device : options.getDevicesList()) {
             if (!allowsDevice(rights, device.getName())) {
-                return "it uses the device " + device.getName() + Grants.hint(DEVICE, device.getName());
+                return "it uses the device " + device.getName() + Grants.hint(DEVICES.grant(), device.getName());
             }
         }
         int gpus = options.getGpus();
-        if (gpus != 0 && !anyGrant(rights, "gpus", HostOptionLabel.GPUS, granted -> covers(granted.getGpus(), gpus))) {
+        if (gpus != 0 && !anyGrant(rights, GPUS, granted -> covers(granted.getGpus(), gpus))) {
             return "it uses GPUs"
-                    + Grants.hint("gpus", gpus == HostOptionLabel.ALL_GPUS ? "all" : Integer.toString(gpus));
+                    + Grants.hint(GPUS.grant(), gpus == HostOptionLabel.ALL_GPUS ? "all" : Integer.toString(gpus));
         }
         long shm = options.getShmSize();
-        if (shm != 0
-                && !anyGrant(rights, "shm-size", HostOptionLabel.SHM_SIZE, granted -> granted.getShmSize() >= shm)) {
+        if (shm != 0 && !anyGrant(rights, SHM_SIZE, granted -> granted.getShmSize() >= shm)) {
             return "it sets the size of /dev/shm"
-                    + Grants.hint("shm-size", shm % (1 << 20) == 0 ? (shm >> 20) + "m" : Long.toString(shm));
+                    + Grants.hint(SHM_SIZE.grant(), shm % (1 << 20) == 0 ? (shm >> 20) + "m" : Long.toString(shm));
         }
         for (String option : options.getSecurityOptList()) {
-            if (!rights.allows("security-opt", option)) {
-                return "it sets the security option " + option + Grants.hint("security-opt", option);
+            if (!rights.allows(SECURITY_OPT.grant(), option)) {
+                return "it sets the security option " + option + Grants.hint(SECURITY_OPT.grant(), option);
             }
         }
         for (String group : options.getGroupAddList()) {
-            if (!rights.allowsMatching("group-add", group)) {
-                return "it adds the group " + group + Grants.hint("group-add", group);
+            if (!rights.allowsMatching(GROUP_ADD.grant(), group)) {
+                return "it adds the group " + group + Grants.hint(GROUP_ADD.grant(), group);
             }
         }
-        if (!options.getPid().isEmpty() && !rights.allows("pid", options.getPid())) {
-            return "it sets the PID namespace to " + options.getPid() + Grants.hint("pid", options.getPid());
+        if (!options.getPid().isEmpty() && !rights.allows(PID.grant(), options.getPid())) {
+            return "it sets the PID namespace to " + options.getPid() + Grants.hint(PID.grant(), options.getPid());
         }
-        if (!options.getIpc().isEmpty() && !rights.allows("ipc", options.getIpc())) {
-            return "it sets the IPC namespace to " + options.getIpc() + Grants.hint("ipc", options.getIpc());
+        if (!options.getIpc().isEmpty() && !rights.allows(IPC.grant(), options.getIpc())) {
+            return "it sets the IPC namespace to " + options.getIpc() + Grants.hint(IPC.grant(), options.getIpc());
         }
         return null;
     }
 
     /** A grant for a directory covers the devices in it. */
     private static boolean allowsDevice(CallerPermissions rights, String name) {
-        return rights.allowsMatching(DEVICE, name)
-                || rights.granted(DEVICE).anyMatch(directory -> name.startsWith(directory + "/"));
+        return rights.allowsMatching(DEVICES.grant(), name)
+                || rights.granted(DEVICES.grant()).anyMatch(directory -> name.startsWith(directory + "/"));
     }
 
     private static boolean covers(int grantedGpus, int gpus) {
         return grantedGpus == HostOptionLabel.ALL_GPUS || (gpus != HostOptionLabel.ALL_GPUS && gpus <= grantedGpus);
     }
 
-    private static boolean anyGrant(
-            CallerPermissions rights, String kind, HostOptionLabel label, Predicate<HostOptions> suffices) {
-        return rights.granted(kind).map(label::parse).anyMatch(suffices);
+    private static boolean anyGrant(CallerPermissions rights, HostOptionLabel label, Predicate<HostOptions> suffices) {
+        return rights.granted(label.grant()).map(label::parse).anyMatch(suffices);
     }
 
     /**
@@ -79,36 +87,31 @@ final class HostOptionPolicy {
      *
      * @throws IllegalArgumentException with the expected syntax
      */
-    static String validated(String kind, String name) {
+    static String validated(HostOptionLabel option, String name) {
         if (name.contains(",") || name.isBlank()) {
             throw new IllegalArgumentException("expected one value; repeat --allow for several");
         }
         // A wildcard must be able to match something valid.
         String example = name.replace("*", "x");
-        return switch (kind) {
-            case DEVICE -> {
+        return switch (option) {
+            case DEVICES -> {
                 if (name.equals("*") || CdiNames.isValid(example)) {
                     yield name;
                 }
                 String path = name.replaceAll("/+$", "");
                 if (!name.startsWith("/dev")
-                        || !HostOptionLabel.DEVICES
-                                .parse(example)
-                                .getDevices(0)
-                                .getName()
-                                .equals(path.replace("*", "x"))) {
+                        || !option.parse(example).getDevices(0).getName().equals(path.replace("*", "x"))) {
                     throw new IllegalArgumentException("expected a host path such as host-device:/dev/ttyUSB*, or a"
                             + " CDI name such as host-device:vendor.com/class=*");
                 }
                 yield path;
             }
-            case "gpus" -> checked(HostOptionLabel.GPUS, name, name);
-            case "shm-size" -> checked(HostOptionLabel.SHM_SIZE, name, name);
-            case "group-add" -> checked(HostOptionLabel.GROUP_ADD, example, name);
-            case "security-opt" -> HostOptionLabel.SECURITY_OPT.parse(name).getSecurityOpt(0);
-            case "pid" -> HostOptionLabel.PID.parse(name).getPid();
-            case "ipc" -> HostOptionLabel.IPC.parse(name).getIpc();
-            default -> throw new IllegalStateException("not a grant for a container option: " + kind);
+            case GPUS, SHM_SIZE -> checked(option, name, name);
+            case GROUP_ADD -> checked(option, example, name);
+            case SECURITY_OPT -> option.parse(name).getSecurityOpt(0);
+            case PID -> option.parse(name).getPid();
+            case IPC -> option.parse(name).getIpc();
+            default -> throw new IllegalStateException("no grant of its own: " + option);
         };
     }
 

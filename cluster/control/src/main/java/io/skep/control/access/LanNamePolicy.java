@@ -1,5 +1,6 @@
 package io.skep.control.access;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * owner's service.
  */
 final class LanNamePolicy {
-    /** The service or container label that lists LAN DNS names. */
-    private static final String LABEL = "io.skep.name";
 
     private static final String WILDCARD = "*";
 
@@ -36,7 +35,9 @@ final class LanNamePolicy {
     /** Returns the names that a service's label gives it. */
     private static List<String> labelled(ServiceSpec spec) {
         return split(spec.getAnnotations()
-                .getLabelsOrDefault(LABEL, spec.getTask().getContainer().getLabelsOrDefault(LABEL, "")));
+                .getLabelsOrDefault(
+                        SkepLabel.NAME.key(),
+                        spec.getTask().getContainer().getLabelsOrDefault(SkepLabel.NAME.key(), "")));
     }
 
     private static List<String> split(String label) {
@@ -48,15 +49,15 @@ final class LanNamePolicy {
     /** Returns why the names in the label are denied, or null. */
     @Nullable
     String denial(Map<String, String> labels) {
-        String label = labels.getOrDefault(LABEL, "");
+        String label = labels.getOrDefault(SkepLabel.NAME.key(), "");
         if (rights.allows("name", label)) {
             return null;
         }
         return split(label).stream()
                 .filter(name -> !rights.allows("name", name))
                 .findFirst()
-                .map(name ->
-                        "it requests the LAN DNS name " + name + " with the label " + LABEL + Grants.hint("name", name))
+                .map(name -> "it requests the LAN DNS name " + name + " with the label " + SkepLabel.NAME.key()
+                        + Grants.hint("name", name))
                 .orElse(null);
     }
 

@@ -1,7 +1,7 @@
 package io.skep.control.access;
 
 import io.skep.common.MountLabels;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Driver;
@@ -73,9 +73,9 @@ final class MountPolicy {
     /** Returns why the labels that refer to host paths are denied, or null. A task's node would reveal a path. */
     @Nullable
     String denial(Annotations service) {
-        return MountLabels.entries(service.getLabelsMap(), MountLabels.NEAR_BINDS).stream()
+        return MountLabels.entries(service.getLabelsMap(), SkepLabel.BINDS_NEAR.key()).stream()
                 .filter(path -> bind(path) != null)
-                .map(path -> "its label " + MountLabels.NEAR_BINDS + " names the host path " + path
+                .map(path -> "its label " + SkepLabel.BINDS_NEAR.key() + " names the host path " + path
                         + Grants.hint("mount", path))
                 .findFirst()
                 .orElse(null);
@@ -99,14 +99,11 @@ final class MountPolicy {
         }
         // Shipped files run only on Skep nodes, which confine a subpath to its volume.
         if (!mount.getVolumeOptions().getSubpath().isEmpty()
-                && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
+                && !mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key())) {
             return "it mounts a subpath of volume " + source + ", which cannot be granted; mount the whole volume";
         }
-        if (mount.getVolumeOptions().containsLabels(MountLabels.KEPT_ANONYMOUS)) {
-            return "it sets the volume label " + MountLabels.KEPT_ANONYMOUS + ", which only Skep sets; remove it";
-        }
         if (source.isEmpty()
-                && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)
+                && !mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key())
                 && MountLabels.keepsVolumes(service.getLabelsMap())) {
             // Nodes get it under a name with this prefix, which may be that of an earlier service's volume.
             source = service.getName() + ".anonymous";

@@ -1,6 +1,6 @@
 package io.skep.control.access;
 
-import io.skep.control.proxy.ProxyLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
@@ -39,7 +39,7 @@ final class ProxyNamePolicy {
         for (String host : wanted.getHostsList()) {
             String lanName = RouteTable.withoutLanDomain(state, host);
             if (!isGranted(host) && (lanName.isEmpty() || !(isGranted(lanName) || rights.allows("name", "*")))) {
-                return "it requests the name " + host + " with the label " + ProxyLabels.HOST
+                return "it requests the name " + host + " with the label " + SkepLabel.PROXY_HOST.key()
                         + Grants.hint("name", host);
             }
             boolean kept = had.getHostsList().contains(host) && had.getPath().equals(wanted.getPath());

@@ -6,6 +6,7 @@ import io.skep.common.Capabilities;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.HostOptionSupport;
+import io.skep.control.model.ObjectLabels;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
@@ -203,6 +204,12 @@ final class ServicePolicy {
         return first(
                 unknown(spec, TASK_FIELDS),
                 unknown(container, CONTAINER_FIELDS),
+                LabelPolicy.denial(ObjectLabels.of(
+                        ServiceSpec.newBuilder()
+                                .setAnnotations(service)
+                                .setTask(spec)
+                                .build(),
+                        null)),
                 each(container.getMountsList(), mount -> volumes.denial(mount, service)),
                 volumes.denial(service),
                 shippedFiles(spec, service),

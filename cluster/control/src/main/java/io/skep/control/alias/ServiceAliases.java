@@ -1,5 +1,6 @@
 package io.skep.control.alias;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.Lookups;
 import io.skep.wire.Network;
@@ -19,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * which Docker Engines understand too, and which are not part of the task's spec.
  */
 public final class ServiceAliases {
-    public static final String LABEL = "io.skep.aliases";
 
     /** Each task gossips its aliases to all nodes of its networks. */
     private static final int ALIASES_MAX = 32;
@@ -38,11 +38,11 @@ public final class ServiceAliases {
         String label = label(spec);
         List<String> names = split(label);
         if (names.size() > ALIASES_MAX) {
-            throw InvalidLabel.of(LABEL, label, "expected at most " + ALIASES_MAX + " names");
+            throw InvalidLabel.of(SkepLabel.ALIASES.key(), label, "expected at most " + ALIASES_MAX + " names");
         }
         if (!names.stream().allMatch(ServiceAliases::isValid)) {
             throw InvalidLabel.of(
-                    LABEL,
+                    SkepLabel.ALIASES.key(),
                     label,
                     "expected comma-separated names such as api,api.internal, each with at most " + LENGTH_MAX
                             + " letters, digits, underscores, dots and hyphens, and no dot or hyphen at the start");
@@ -50,7 +50,7 @@ public final class ServiceAliases {
     }
 
     static String label(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(LABEL, "");
+        return spec.getAnnotations().getLabelsOrDefault(SkepLabel.ALIASES.key(), "");
     }
 
     private static List<String> split(String label) {

@@ -1,6 +1,7 @@
 package io.skep.control.allocator;
 
 import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.Lookups;
@@ -24,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and validates the fixed addresses of services, and the addresses that networks reserve for them. */
 public final class FixedAddresses {
-    public static final String LABEL = "io.skep.addresses";
-    public static final String RESERVED_LABEL = "io.skep.reserved";
 
     private FixedAddresses() {}
 
@@ -51,7 +50,7 @@ public final class FixedAddresses {
     }
 
     private static List<InetAddress> parseReserved(NetworkSpec spec) {
-        String value = spec.getAnnotations().getLabelsOrDefault(RESERVED_LABEL, "");
+        String value = spec.getAnnotations().getLabelsOrDefault(SkepLabel.RESERVED.key(), "");
         return value.isBlank()
                 ? List.of()
                 : Stream.of(value.split(",", -1))
@@ -65,8 +64,8 @@ public final class FixedAddresses {
             var _ = parseReserved(spec);
         } catch (IllegalArgumentException e) {
             throw InvalidLabel.of(
-                    RESERVED_LABEL,
-                    spec.getAnnotations().getLabelsOrDefault(RESERVED_LABEL, ""),
+                    SkepLabel.RESERVED.key(),
+                    spec.getAnnotations().getLabelsOrDefault(SkepLabel.RESERVED.key(), ""),
                     e.getMessage() + "; expected IP addresses, separated by commas");
         }
     }
@@ -102,7 +101,8 @@ public final class FixedAddresses {
                 problem = user == null
                         ? null
                         : "address " + fixed.getAddress() + " is in use by " + user + "; choose another address, or"
-                                + " recreate the network with the label " + RESERVED_LABEL + "=" + fixed.getAddress();
+                                + " recreate the network with the label " + SkepLabel.RESERVED.key() + "="
+                                + fixed.getAddress();
             }
             if (problem != null) {
                 throw invalid(spec, problem);
@@ -195,6 +195,9 @@ public final class FixedAddresses {
     }
 
     private static CommandException invalid(ServiceSpec spec, String reason) {
-        return InvalidLabel.of(LABEL, spec.getAnnotations().getLabelsOrDefault(LABEL, ""), reason);
+        return InvalidLabel.of(
+                SkepLabel.ADDRESSES.key(),
+                spec.getAnnotations().getLabelsOrDefault(SkepLabel.ADDRESSES.key(), ""),
+                reason);
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
@@ -33,7 +34,7 @@ final class MoveRules {
         ServiceSpec spec = service.getSpec();
         UpdateState update = service.getUpdateStatus().getState();
         if (MoveLabels.hasRebalance(spec, false)) {
-            return "it has the label " + MoveLabels.REBALANCE + "=false";
+            return "it has the label " + SkepLabel.REBALANCE.key() + "=false";
         } else if (isUpdating(service)) {
             return "it is being updated";
         } else if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
@@ -54,7 +55,7 @@ final class MoveRules {
             }
         }
         String tie = MoveLabels.hasRebalance(spec, true) ? null : tieToNode(state, spec, task);
-        return tie == null ? null : tie + "; set the label " + MoveLabels.REBALANCE + "=true to move it anyway";
+        return tie == null ? null : tie + "; set the label " + SkepLabel.REBALANCE.key() + "=true to move it anyway";
     }
 
     private static @Nullable String tieToNode(ClusterState state, ServiceSpec spec, Task task) {
@@ -89,7 +90,7 @@ final class MoveRules {
                 && !mount.getReadonly()
                 && NamedMount.isLocal(mount)
                 && !mount.getVolumeOptions()
-                        .getLabelsOrDefault(NamedMount.LABEL, "")
+                        .getLabelsOrDefault(SkepLabel.VOLUME.key(), "")
                         .equals(NamedMount.EPHEMERAL);
     }
 

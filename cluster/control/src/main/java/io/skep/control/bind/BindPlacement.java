@@ -1,6 +1,7 @@
 package io.skep.control.bind;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.VolumeObstacle;
@@ -49,8 +50,8 @@ public final class BindPlacement {
         this.volumes = volumes;
         this.preassigned = task.getSlot() == 0 && !task.getNodeId().isEmpty();
         this.paths = BindSources.of(state, task);
-        this.near = BindSources.listed(labels, MountLabels.NEAR_BINDS);
-        this.creatable = BindSources.listed(labels, MountLabels.CREATED_BINDS);
+        this.near = BindSources.listed(labels, SkepLabel.BINDS_NEAR.key());
+        this.creatable = BindSources.listed(labels, SkepLabel.BINDS_CREATE.key());
     }
 
     /** The IDs of the eligible nodes, or the reason why there are none. */

@@ -1,6 +1,7 @@
 package io.skep.control.bind;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -76,7 +77,7 @@ public final class BindSources {
         Set<String> paths = new TreeSet<>();
         if (MountLabels.locatesBinds(labels)) {
             paths.addAll(of(spec.getTask()));
-            paths.addAll(listed(labels, MountLabels.NEAR_BINDS));
+            paths.addAll(listed(labels, SkepLabel.BINDS_NEAR.key()));
         }
         return paths;
     }

@@ -1,5 +1,6 @@
 package io.skep.control.certificate;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.Secret;
@@ -20,7 +21,6 @@ import java.util.TreeMap;
  * labels.
  */
 public final class CertificateSecrets {
-    public static final String LABEL = "io.skep.proxy.certificate";
 
     private static final String STACK_LABEL = "com.docker.stack.namespace";
 
@@ -30,7 +30,7 @@ public final class CertificateSecrets {
     CertificateSecrets(ClusterState state) {
         this.state = state;
         for (Secret secret : state.secrets().values()) {
-            String names = secret.getSpec().getAnnotations().getLabelsMap().get(LABEL);
+            String names = secret.getSpec().getAnnotations().getLabelsMap().get(SkepLabel.PROXY_CERTIFICATE.key());
             if (names != null && !secret.getVersionInfo().getSuperseded()) {
                 for (String name : names.toLowerCase(Locale.ROOT).split("[,\\s]+", -1)) {
                     byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(secret);
@@ -59,7 +59,7 @@ public final class CertificateSecrets {
     static Map<String, String> scope(Secret secret) {
         Map<String, String> labels =
                 new TreeMap<>(secret.getSpec().getAnnotations().getLabelsMap());
-        labels.remove(LABEL);
+        labels.remove(SkepLabel.PROXY_CERTIFICATE.key());
         String stack = labels.getOrDefault(STACK_LABEL, "");
         return stack.isEmpty() ? labels : Map.of(STACK_LABEL, stack);
     }

@@ -1,5 +1,6 @@
 package io.skep.control.cluster;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.store.ClusterState;
@@ -14,9 +15,6 @@ import java.time.format.DateTimeParseException;
 /** Rotates the gossip and IPsec encryption keys periodically. The timer restarts with each new leader. */
 public final class NetworkKeyRotator implements Loop {
     public static final Duration PERIOD = Duration.ofHours(12);
-
-    /** A label of the cluster with a time before which the keys are not rotated, so that an adoption can be undone. */
-    public static final String KEEP_UNTIL_LABEL = "io.skep.keep-network-keys-until";
 
     private final IdSource ids;
     private Instant next;
@@ -42,7 +40,7 @@ public final class NetworkKeyRotator implements Loop {
     }
 
     private static boolean isKept(Cluster cluster, Instant now) {
-        String until = cluster.getSpec().getAnnotations().getLabelsMap().get(KEEP_UNTIL_LABEL);
+        String until = cluster.getSpec().getAnnotations().getLabelsMap().get(SkepLabel.KEEP_NETWORK_KEYS_UNTIL.key());
         try {
             return until != null && now.isBefore(Instant.parse(until));
         } catch (DateTimeParseException _) {

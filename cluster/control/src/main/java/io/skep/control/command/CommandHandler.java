@@ -7,6 +7,7 @@ import io.skep.control.image.ImageWatches;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.ObjectLabels;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
@@ -67,6 +68,7 @@ public final class CommandHandler {
         CommandAuthorizer.require(transaction.state(), command);
         StackLock.check(transaction.state(), command);
         int level = FeatureGate.admit(transaction.state(), members, command);
+        LabelSpelling.check(ObjectLabels.setBy(transaction.state(), command));
         CommandResult result = dispatch(transaction, now, command);
         FeatureGate.record(transaction, level);
         return result;

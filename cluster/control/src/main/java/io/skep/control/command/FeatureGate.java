@@ -1,18 +1,15 @@
 package io.skep.control.command;
 
-import io.skep.common.MountLabels;
-import io.skep.common.UpdatedImages;
-import io.skep.control.alias.ServiceAliases;
-import io.skep.control.dependency.Dependency;
+import io.skep.common.label.LabelAccess;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
-import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.ObjectLabels;
 import io.skep.control.rotation.RotationCommands;
-import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -37,7 +34,6 @@ import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeSettings;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -64,13 +60,10 @@ public final class FeatureGate {
             "secret",
             "volume");
 
-    private static final Set<String> HOST_OPTION_GRANTS =
-            Set.of("gpus", "group-add", "host-device", "ipc", "pid", "privileged", "security-opt", "shm-size");
+    /** A rollback puts these labels into effect, even if a release that did not know them has stored them. */
+    private static final Set<SkepLabel> APPLIED_BY_ROLLBACK = Set.of(SkepLabel.SCHEDULE, SkepLabel.DEPENDS_ON);
 
     private record Feature(String name, int level) {}
-
-    private static final Feature EXTENDED_SCHEDULE =
-            new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS);
 
     private static final Feature PROXY = new Feature("the HTTPS proxy", FeatureLevel.APPLICATIONS);
 
@@ -164,22 +157,20 @@ public final class FeatureGate {
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
             case UPDATE_FOLLOWED_STACKS -> new Feature("deployment from git", FeatureLevel.APPLICATIONS);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
-            case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null);
+            case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null, _ -> true);
             case UPDATE_SERVICE ->
                 of(
                         command.getUpdateService(),
                         state.services().get(command.getUpdateService().getServiceId()));
+            case UPDATE_NODE, CREATE_NETWORK, CREATE_SECRET, UPDATE_SECRET, CREATE_CONFIG, UPDATE_CONFIG ->
+                highest(ObjectLabels.setBy(state, command).stream()
+                        .flatMap(ObjectLabels::known)
+                        .map(FeatureGate::of));
             case REMOVE_SERVICE,
                     REPORT_VOLUME,
-                    UPDATE_NODE,
                     REMOVE_NODE,
-                    CREATE_NETWORK,
                     REMOVE_NETWORK,
-                    CREATE_SECRET,
-                    UPDATE_SECRET,
                     REMOVE_SECRET,
-                    CREATE_CONFIG,
-                    UPDATE_CONFIG,
                     REMOVE_CONFIG,
                     ATTACH_NETWORK,
                     DETACH_NETWORK,
@@ -198,8 +189,12 @@ public final class FeatureGate {
     private static @Nullable Feature of(UpdateAccess change) {
         for (String allowed : change.getGrant().getAllowedList()) {
             String kind = allowed.split(":", 2)[0];
-            if (HOST_OPTION_GRANTS.contains(kind)) {
-                return new Feature("--allow " + kind, FeatureLevel.VOLUMES);
+            for (SkepLabel label : SkepLabel.values()) {
+                if (label.access().rule() == LabelAccess.Rule.GRANT
+                        && label.access().grant().equals(kind)
+                        && !FIRST_GRANTS.contains(kind)) {
+                    return new Feature("--allow " + kind, label.level());
+                }
             }
         }
         for (String allowed : change.getGrant().getAllowedList()) {
@@ -246,51 +241,45 @@ public final class FeatureGate {
 
     private static @Nullable Feature of(UpdateServiceRequest update, @Nullable Service current) {
         return current != null && update.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
-                ? ofStartLabels(current.getPreviousSpec())
-                : of(update.getSpec(), current);
+                ? of(current.getPreviousSpec(), current, APPLIED_BY_ROLLBACK::contains)
+                : of(update.getSpec(), current, _ -> true);
     }
 
-    private static @Nullable Feature ofStartLabels(ServiceSpec spec) {
-        if (JobSchedule.hasExtendedSyntax(spec)) {
-            return EXTENDED_SCHEDULE;
-        }
-        for (String label : List.of(JobSchedule.LABEL, Dependency.LABEL)) {
-            if (spec.getAnnotations().containsLabels(label)) {
-                return new Feature("the label " + label, FeatureLevel.VOLUMES);
-            }
-        }
-        return null;
-    }
-
-    private static @Nullable Feature of(ServiceSpec spec, @Nullable Service current) {
+    private static @Nullable Feature of(ServiceSpec spec, @Nullable Service current, Predicate<SkepLabel> gated) {
         HostOptions options = HostOptionResolver.requested(spec, current);
-        // The highest level first.
-        for (String label : List.of(
-                ServiceAliases.LABEL,
-                UpdatedImages.LABEL,
-                MountLabels.VOLUMES,
-                MountLabels.BINDS,
-                BackupMounts.LABEL)) {
-            if (spec.getAnnotations().containsLabels(label)) {
-                return new Feature("the label " + label, FeatureLevel.APPLICATIONS);
-            }
+        return highest(ObjectLabels.of(spec, current).stream()
+                .flatMap(ObjectLabels::known)
+                .filter(gated)
+                .sorted()
+                .filter(label -> hasEffect(label, spec, options))
+                .map(label -> label == SkepLabel.SCHEDULE && JobSchedule.hasExtendedSyntax(spec)
+                        ? new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS)
+                        : of(label)));
+    }
+
+    /** Some values ask for nothing that an older release lacks. */
+    private static boolean hasEffect(SkepLabel label, ServiceSpec spec, HostOptions options) {
+        HostOptionLabel option = HostOptionLabel.of(label);
+        if (option != null) {
+            return option.isSetIn(options);
         }
-        if (HostOptionSupport.shipsFiles(spec.getTask())) {
-            return new Feature("shipping files", FeatureLevel.APPLICATIONS);
-        }
-        if (JobSchedule.hasExtendedSyntax(spec)) {
-            return EXTENDED_SCHEDULE;
-        }
-        HostOptionLabel newest = Stream.of(HostOptionLabel.values())
-                .filter(label -> label.isSetIn(options))
-                .max(Comparator.comparingInt(HostOptionLabel::level))
+        return label != SkepLabel.VOLUME
+                || spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord);
+    }
+
+    private static Feature of(SkepLabel label) {
+        String name = switch (label) {
+            case FILES -> "shipping files";
+            case VOLUME -> "the volume label " + label.key();
+            default -> "the label " + label.key();
+        };
+        return new Feature(name, label.level());
+    }
+
+    /** Returns the first feature of the highest level. */
+    private static @Nullable Feature highest(Stream<Feature> features) {
+        return features.reduce((first, next) -> next.level() > first.level() ? next : first)
                 .orElse(null);
-        if (newest != null) {
-            return new Feature("the label " + newest.key(), newest.level());
-        }
-        return spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord)
-                ? new Feature("the volume label " + NamedMount.LABEL, FeatureLevel.VOLUMES)
-                : ofStartLabels(spec);
     }
 
     private static @Nullable Feature of(UpdateRegistry change) {

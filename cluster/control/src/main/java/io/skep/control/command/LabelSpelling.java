@@ -1,73 +1,76 @@
 package io.skep.control.command;
 
 import io.skep.common.EditDistance;
-import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.image.ImageUpdatePolicy;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.HostOptionLabel;
-import io.skep.control.orchestrator.MoveLabels;
-import io.skep.wire.Service;
-import io.skep.wire.ServiceSpec;
+import io.skep.control.model.ObjectLabels;
+import io.skep.control.proxy.ProxyLabels;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects a service label that is a misspelling of one of Skep's, which would otherwise be ignored silently.
+ * Rejects a label that is a misspelling of one that users set on that type of object, which would otherwise be ignored
+ * silently.
  *
- * <p>Other unknown labels are accepted, and so is any label that the service already has.
+ * <p>Other unknown labels are accepted, and so is any label that the object already has.
  */
 final class LabelSpelling {
-    private static final String PREFIX = "io.skep.";
-    private static final String SCHEDULE = PREFIX + "schedule.";
     private static final int TYPING_ERRORS_MAX = 2;
     private static final int KEY_LENGTH_MAX = 64;
 
-    private static final List<String> KNOWN = Stream.concat(
-                    Stream.of(HostOptionLabel.values()).map(HostOptionLabel::key),
-                    Stream.of(
-                            MoveLabels.DRAIN_TIMEOUT,
-                            MoveLabels.REBALANCE,
-                            PREFIX + "safe-update",
-                            PREFIX + "depends-on",
-                            UpdatedImages.LABEL,
-                            PREFIX + "schedule",
-                            SCHEDULE + "timezone",
-                            SCHEDULE + "overlap",
-                            SCHEDULE + "timeout",
-                            SCHEDULE + "history"))
-            .toList();
+    private static final Set<String> KNOWN =
+            Stream.of(SkepLabel.values()).map(SkepLabel::key).collect(Collectors.toUnmodifiableSet());
+
+    /** No label of a user's own has this prefix. */
+    private static final String SCHEDULE = SkepLabel.SCHEDULE.key() + ".";
+
+    /** While one of these labels is set, its parser reports every unknown key with the prefix. */
+    private static final Map<SkepLabel, String> PARSED_PREFIXES =
+            Map.of(SkepLabel.PROXY_HOST, ProxyLabels.PREFIX, SkepLabel.UPDATE, ImageUpdatePolicy.PREFIX);
 
     private LabelSpelling() {}
 
-    /**
-     * Checks the labels that a spec adds.
-     *
-     * @param current the service before the update, or null for a new one
-     */
-    static void check(ServiceSpec spec, @Nullable Service current) {
-        for (String key : new TreeSet<>(spec.getAnnotations().getLabelsMap().keySet())) {
-            String meant = meant(key);
-            if (meant != null
-                    && (current == null || !current.getSpec().getAnnotations().containsLabels(key))) {
-                throw new CommandException(
-                        Code.INVALID_ARGUMENT, "unknown label " + key + "; did you mean " + meant + "?");
+    /** Checks the labels that a command adds. */
+    static void check(List<ObjectLabels> objects) {
+        for (ObjectLabels labels : objects) {
+            for (String key : new TreeSet<>(labels.keys())) {
+                String meant = labels.before().contains(key) ? null : meant(key, labels);
+                if (meant != null) {
+                    throw new CommandException(
+                            Code.INVALID_ARGUMENT, "unknown label " + key + "; did you mean " + meant + "?");
+                }
             }
         }
     }
 
-    private static @Nullable String meant(String key) {
+    private static @Nullable String meant(String key, ObjectLabels labels) {
         String plain = key.strip().toLowerCase(Locale.ROOT).replace('_', '-');
-        if (!plain.startsWith(PREFIX) || key.length() > KEY_LENGTH_MAX || KNOWN.contains(key)) {
+        if (!plain.startsWith(SkepLabel.PREFIX)
+                || key.length() > KEY_LENGTH_MAX
+                || KNOWN.contains(key)
+                || labels.known()
+                        .map(PARSED_PREFIXES::get)
+                        .anyMatch(prefix -> prefix != null && key.startsWith(prefix))) {
             return null;
         }
-        if (plain.startsWith(SCHEDULE)) {
-            return EditDistance.closest(plain, KNOWN.stream().filter(known -> known.startsWith(SCHEDULE)));
-        }
-        String nearest = EditDistance.closest(plain, KNOWN.stream());
-        int tolerated = Math.min(TYPING_ERRORS_MAX, (nearest.length() - PREFIX.length()) / 3);
-        return EditDistance.distance(plain, nearest) <= tolerated ? nearest : null;
+        List<String> near = SkepLabel.on(labels.target()).stream()
+                .filter(label -> label.origin() == SkepLabel.Origin.USER)
+                .map(SkepLabel::key)
+                .filter(known -> plain.startsWith(SCHEDULE) ? known.startsWith(SCHEDULE) : isNear(plain, known))
+                .toList();
+        return near.isEmpty() ? null : EditDistance.closest(plain, near.stream());
+    }
+
+    private static boolean isNear(String key, String known) {
+        int tolerated = Math.min(TYPING_ERRORS_MAX, (known.length() - SkepLabel.PREFIX.length()) / 3);
+        return EditDistance.distance(key, known) <= tolerated;
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.model.CommandException;
@@ -87,7 +88,7 @@ final class NetworkModeValidation {
                     && !stack.equals(stack(spec))
                     && (name + "_").toLowerCase(Locale.ROOT).startsWith(stack.toLowerCase(Locale.ROOT) + "_")) {
                 mismatch = "it expects a service of its own stack; use another name, or remove its label "
-                        + NetworkModes.LABEL;
+                        + SkepLabel.NETWORK_MODE.key();
             }
             if (mismatch != null) {
                 throw new CommandException(
@@ -114,6 +115,8 @@ final class NetworkModeValidation {
 
     private static CommandException invalid(ServiceSpec spec, String reason) {
         return InvalidLabel.of(
-                NetworkModes.LABEL, spec.getAnnotations().getLabelsOrDefault(NetworkModes.LABEL, ""), reason);
+                SkepLabel.NETWORK_MODE.key(),
+                spec.getAnnotations().getLabelsOrDefault(SkepLabel.NETWORK_MODE.key(), ""),
+                reason);
     }
 }

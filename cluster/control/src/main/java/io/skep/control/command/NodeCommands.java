@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.NodeRemoval;
 import io.skep.control.model.CommandException;
@@ -53,7 +54,7 @@ final class NodeCommands {
                         .setMessage(command.getWithoutExecutor()));
         NodeDescription.Builder description = command.getDescription().toBuilder();
         if (!command.getWithoutExecutor().isEmpty()) {
-            description.getEngineBuilder().putLabels(Nodes.WITHOUT_EXECUTOR_LABEL, command.getWithoutExecutor());
+            description.getEngineBuilder().putLabels(SkepLabel.WITHOUT_EXECUTOR.key(), command.getWithoutExecutor());
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.DRAIN);
         } else if (!Nodes.withoutExecutor(node).isEmpty()) {
             // The node was drained because it could not run containers, and now it can.

@@ -10,6 +10,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.ObjectLabels;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
@@ -182,7 +183,7 @@ final class ServiceCommands {
         ShippedFileLabels.check(spec);
         ServiceAliases.check(spec);
         Service current = state.services().get(serviceId);
-        LabelSpelling.check(spec, current);
+        LabelSpelling.check(ObjectLabels.of(spec, current));
         MoveLabels.check(spec);
         UpdateMode.check(spec);
         VersionRules.requireCurrent(

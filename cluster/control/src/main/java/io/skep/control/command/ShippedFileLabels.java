@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.InvalidLabel;
 import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
@@ -14,23 +15,23 @@ final class ShippedFileLabels {
     static void check(ServiceSpec spec) {
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
             Map<String, String> labels = mount.getVolumeOptions().getLabelsMap();
-            String tree = labels.get(ShippedFiles.TREE);
+            String tree = labels.get(SkepLabel.FILES.key());
             if (tree == null) {
                 continue;
             }
-            for (String key : List.of(ShippedFiles.TREE, ShippedFiles.SEED)) {
+            for (String key : List.of(SkepLabel.FILES.key(), SkepLabel.FILES_SEED.key())) {
                 String value = labels.getOrDefault(key, tree);
                 if (!ShippedFiles.isDigest(value)) {
                     throw InvalidLabel.of(key, value, "expected a digest that skep stack deploy has set");
                 }
             }
-            String counter = labels.getOrDefault(ShippedFiles.OVERWRITE, "0");
+            String counter = labels.getOrDefault(SkepLabel.FILES_OVERWRITE.key(), "0");
             if (!counter.matches("[0-9]{1,18}")) {
-                throw InvalidLabel.of(ShippedFiles.OVERWRITE, counter, "expected a number");
+                throw InvalidLabel.of(SkepLabel.FILES_OVERWRITE.key(), counter, "expected a number");
             }
             if (!spec.getAnnotations().containsLabels("com.docker.stack.namespace")) {
                 throw InvalidLabel.of(
-                        ShippedFiles.TREE, tree, "shipped files belong to a stack, and the service is in none");
+                        SkepLabel.FILES.key(), tree, "shipped files belong to a stack, and the service is in none");
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.skep.control.dependency;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.NetworkModes;
@@ -11,13 +12,12 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * One entry of the label {@value #LABEL}: a service that must be available before a task starts.
+ * One entry of the label {@link SkepLabel#DEPENDS_ON}: a service that must be available before a task starts.
  *
  * @param service its name; it need not exist yet
  * @param required false if the task may start although the dependency stays unmet
  */
 public record Dependency(String service, Condition condition, boolean required) {
-    public static final String LABEL = "io.skep.depends-on";
 
     private static final int ENTRIES_MAX = 100;
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9]([-_a-zA-Z0-9]{0,61}[a-zA-Z0-9])?");
@@ -73,7 +73,8 @@ public record Dependency(String service, Condition condition, boolean required) 
         }
         String[] entries = value.split(",", ENTRIES_MAX + 1);
         if (entries.length > ENTRIES_MAX) {
-            throw InvalidLabel.of(LABEL, value, "a service can have at most " + ENTRIES_MAX + " dependencies");
+            throw InvalidLabel.of(
+                    SkepLabel.DEPENDS_ON.key(), value, "a service can have at most " + ENTRIES_MAX + " dependencies");
         }
         List<Dependency> dependencies = new ArrayList<>();
         for (String entry : entries) {
@@ -83,7 +84,7 @@ public record Dependency(String service, Condition condition, boolean required) 
     }
 
     static String label(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(LABEL, "");
+        return spec.getAnnotations().getLabelsOrDefault(SkepLabel.DEPENDS_ON.key(), "");
     }
 
     private static Dependency parseEntry(String entry) {
@@ -91,7 +92,8 @@ public record Dependency(String service, Condition condition, boolean required) 
         String[] parts = entry.substring(0, entry.length() - (required ? 0 : 1)).split(":", 2);
         String service = parts[0].strip();
         if (!NAME.matcher(service).matches()) {
-            throw InvalidLabel.of(LABEL, entry, "expected SERVICE or SERVICE:CONDITION, separated by commas");
+            throw InvalidLabel.of(
+                    SkepLabel.DEPENDS_ON.key(), entry, "expected SERVICE or SERVICE:CONDITION, separated by commas");
         }
         String name = parts.length == 1 ? "service_started" : parts[1].strip();
         for (Condition condition : Condition.values()) {
@@ -100,7 +102,7 @@ public record Dependency(String service, Condition condition, boolean required) 
             }
         }
         throw InvalidLabel.of(
-                LABEL,
+                SkepLabel.DEPENDS_ON.key(),
                 entry,
                 "expected the condition service_started, service_healthy or service_completed_successfully");
     }

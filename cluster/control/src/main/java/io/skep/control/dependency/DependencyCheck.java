@@ -1,5 +1,6 @@
 package io.skep.control.dependency;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.Dependency.Condition;
 import io.skep.control.job.EarlierStart;
 import io.skep.control.job.JobRuns;
@@ -78,7 +79,7 @@ public final class DependencyCheck {
                 && (hasCompleted(service)
                         || (dependency.condition() == Condition.SERVICE_COMPLETED_SUCCESSFULLY
                                 && TaskStates.isJob(service)
-                                && EarlierStart.exists(state, dependent, Dependency.LABEL)))) {
+                                && EarlierStart.exists(state, dependent, SkepLabel.DEPENDS_ON.key())))) {
             return awaitsInherited(service) ? new Obstacle(dependency, true) : null;
         }
         boolean met = service != null && isUp(service, dependency.condition());

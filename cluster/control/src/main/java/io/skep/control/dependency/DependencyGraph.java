@@ -1,5 +1,6 @@
 package io.skep.control.dependency;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.store.ClusterState;
@@ -30,7 +31,7 @@ public final class DependencyGraph {
             List<String> cycle = cycle(state, DisplayFormat.serviceName(after), dependencies);
             if (!cycle.isEmpty()) {
                 throw InvalidLabel.of(
-                        Dependency.LABEL,
+                        SkepLabel.DEPENDS_ON.key(),
                         Dependency.label(after.getSpec()),
                         "dependency cycle " + String.join(" -> ", cycle) + "; remove one of these dependencies first");
             }

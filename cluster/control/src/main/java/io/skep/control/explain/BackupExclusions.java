@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.NamedMount;
@@ -32,7 +33,7 @@ public final class BackupExclusions {
         return BackupMounts.targets(former.getSpec().getAnnotations()).stream()
                 .filter(target -> !BackupMounts.lists(service.getSpec().getAnnotations(), target))
                 .limit(WARNINGS_MAX)
-                .map(target -> target + " is no longer in the label " + BackupMounts.LABEL
+                .map(target -> target + " is no longer in the label " + SkepLabel.BACKUP_MOUNTS.key()
                         + ": a bind there leaves the backups, and the next task"
                         + " starts without the data of an image's volume. Add it again if its data matters");
     }
@@ -58,8 +59,9 @@ public final class BackupExclusions {
                     return now == null || isOff(labelsAfter, now);
                 })
                 .limit(WARNINGS_MAX)
-                .map(name -> "volume " + name + " is no longer backed up, because of the label " + NamedMount.LABEL
-                        + "=ephemeral or io.skep.backup=off; remove the label if its data matters")
+                .map(name ->
+                        "volume " + name + " is no longer backed up, because of the label " + SkepLabel.VOLUME.key()
+                                + "=ephemeral or io.skep.backup=off; remove the label if its data matters")
                 .toList();
     }
 

@@ -2,8 +2,8 @@ package io.skep.control.explain;
 
 import io.skep.common.HumanDuration;
 import io.skep.common.Times;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.certificate.CertificateNeed;
-import io.skep.control.certificate.CertificateSecrets;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.OrderBackoff;
 import io.skep.control.explain.Explanation.Hint;
@@ -59,7 +59,7 @@ public final class CertificateFindings {
                             new Hint("get certificates from Let's Encrypt", "skep proxy acme set"),
                             new Hint(
                                     "or supply your own chain and key",
-                                    "docker secret create --label " + CertificateSecrets.LABEL + "=" + host
+                                    "docker secret create --label " + SkepLabel.PROXY_CERTIFICATE.key() + "=" + host
                                             + " SECRET FILE")));
         }
         if (attempt.hasFailure()) {

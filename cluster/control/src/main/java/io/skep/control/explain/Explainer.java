@@ -1,6 +1,7 @@
 package io.skep.control.explain;
 
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
@@ -10,7 +11,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.control.orchestrator.Slots;
-import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -115,7 +115,7 @@ public final class Explainer {
         volumeExplainer.addAmbiguous(service, findings);
         new MoveExplainer(visible).add(service, findings);
         HandoverExplainer.add(visible, visible.tasksOfService(service.getId()), now, findings);
-        if (service.getSpec().getAnnotations().containsLabels(ProxyLabels.HOST)) {
+        if (service.getSpec().getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
             new ProxyStatus(state, visible, now).explain(service, findings);
         }
         int conditions = addConditions(service, newest, findings);

@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.explain.StatusFinding.Category;
@@ -47,8 +48,6 @@ import org.jspecify.annotations.Nullable;
  * cause's text. One that follows from planned work is muted, or expected for a while.
  */
 public final class FindingCauses {
-    /** Set on the cluster while {@code skep cluster apply} restarts nodes. An interrupted run leaves it behind. */
-    private static final String RESTART_LABEL = "io.skep.cluster.heartbeat";
 
     private static final Set<Category> DISTURBED_BY_RESTARTS = EnumSet.range(Category.QUORUM, Category.SERVICE);
     private static final int EFFECTS_NAMED_MAX = 10;
@@ -234,7 +233,7 @@ public final class FindingCauses {
         // Dedicated managers are drained for good, and their loss still endangers the quorum.
         boolean drained = isNodeLoss(finding) && node != null && isDrained(node);
         boolean restarting =
-                cluster != null && cluster.getSpec().getAnnotations().containsLabels(RESTART_LABEL);
+                cluster != null && cluster.getSpec().getAnnotations().containsLabels(SkepLabel.CLUSTER_HEARTBEAT.key());
         boolean updating = service != null && service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
         return (drained || restarting || updating) && DISTURBED_BY_RESTARTS.contains(finding.category())
                 ? Handling.EXPECTED

@@ -1,6 +1,7 @@
 package io.skep.control.explain;
 
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
@@ -40,11 +41,11 @@ public final class ImageUpdateFindings {
         }
         for (Service service : visible.services().values()) {
             // An earlier release stored the label, or a rollback created the service again.
-            if (service.getSpec().getAnnotations().containsLabels(UpdatedImages.LABEL)
+            if (service.getSpec().getAnnotations().containsLabels(SkepLabel.UPDATE.key())
                     && state.imageWatches().get(service.getId()) == null) {
                 findings.add(notice(
                                 Subject.of(service),
-                                "the label " + UpdatedImages.LABEL + " is not in effect",
+                                "the label " + SkepLabel.UPDATE.key() + " is not in effect",
                                 new Hint(
                                         "check its value, and confirm it with any update",
                                         "docker service update " + DisplayFormat.serviceName(service)))
@@ -59,7 +60,7 @@ public final class ImageUpdateFindings {
                         List.of(error),
                         List.of(new Hint(
                                 "check that the managers reach the registry; if it limits requests, log in or raise "
-                                        + UpdatedImages.LABEL + ".interval",
+                                        + SkepLabel.UPDATE_INTERVAL.key(),
                                 "skep update ls --check")))
                 .withKey(registry)));
         return findings;
@@ -114,8 +115,8 @@ public final class ImageUpdateFindings {
         }
         return new Hint(
                 "restore the permissions of the user who set the label, or set it again yourself",
-                "docker service update --label-rm " + UpdatedImages.LABEL + " " + watched.name()
-                        + "\ndocker service update --label-add " + UpdatedImages.LABEL + "="
+                "docker service update --label-rm " + SkepLabel.UPDATE.key() + " " + watched.name()
+                        + "\ndocker service update --label-add " + SkepLabel.UPDATE.key() + "="
                         + watched.policy().mode() + " " + watched.name());
     }
 

@@ -1,6 +1,7 @@
 package io.skep.control.explain;
 
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.explain.StatusFinding.Category;
@@ -10,7 +11,6 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.ProxyCommands;
-import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
@@ -94,7 +94,7 @@ public final class ProxyStatus {
                 findings.add(warning(
                                 subject(conflict.route()),
                                 url(conflict.route()) + " is already in use by " + owner(conflict.winner()),
-                                new Hint("choose another name in the label " + ProxyLabels.HOST, ""))
+                                new Hint("choose another name in the label " + SkepLabel.PROXY_HOST.key(), ""))
                         .withKey(url(conflict.route())));
             }
         }

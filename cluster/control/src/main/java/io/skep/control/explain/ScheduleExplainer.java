@@ -2,6 +2,7 @@ package io.skep.control.explain;
 
 import io.skep.common.HumanDuration;
 import io.skep.common.Times;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.HandledTimes;
@@ -49,8 +50,8 @@ final class ScheduleExplainer {
         String name = DisplayFormat.serviceName(service);
         JobSchedule schedule = JobSchedule.of(service);
         if (schedule == null) {
-            if (!service.hasSchedule() && service.getSpec().getAnnotations().containsLabels(JobSchedule.LABEL)) {
-                findings.add(name, StartExplainer.storedEarlier(JobSchedule.LABEL, name));
+            if (!service.hasSchedule() && service.getSpec().getAnnotations().containsLabels(SkepLabel.SCHEDULE.key())) {
+                findings.add(name, StartExplainer.storedEarlier(SkepLabel.SCHEDULE.key(), name));
             }
             return;
         }
@@ -71,7 +72,7 @@ final class ScheduleExplainer {
         Hint logs = new Hint("check its logs", "skep job logs " + name);
         Hint timeout = new Hint(
                 "set how long a run may take",
-                "docker service update --label-add " + JobSchedule.TIMEOUT + "=DURATION " + name);
+                "docker service update --label-add " + SkepLabel.SCHEDULE_TIMEOUT.key() + "=DURATION " + name);
         if (run.getState() == JobRun.State.TIMED_OUT) {
             findings.add(name, Diagnosis.of("its last run was stopped: " + run.getError(), logs, timeout));
         } else if (run.getState() == JobRun.State.FAILED) {

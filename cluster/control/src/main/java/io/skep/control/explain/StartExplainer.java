@@ -2,6 +2,7 @@ package io.skep.control.explain;
 
 import io.skep.common.EditDistance;
 import io.skep.common.HumanDuration;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
@@ -55,7 +56,8 @@ final class StartExplainer {
         String text = "pending: " + dependency.waitingText() + (dependency.required() ? "" : bound());
         Hint remove = new Hint(
                 "start it without its dependencies",
-                "docker service update --label-rm " + Dependency.LABEL + " " + DisplayFormat.serviceName(service));
+                "docker service update --label-rm " + SkepLabel.DEPENDS_ON.key() + " "
+                        + DisplayFormat.serviceName(service));
         Service other = visible.services().byName(dependency.service());
         if (other == null) {
             List<String> names = visible.services().values().stream()
@@ -113,9 +115,9 @@ final class StartExplainer {
         } else if (!service.getOrdered()
                 && !service.getSpec()
                         .getAnnotations()
-                        .getLabelsOrDefault(Dependency.LABEL, "")
+                        .getLabelsOrDefault(SkepLabel.DEPENDS_ON.key(), "")
                         .isBlank()) {
-            findings.add(name, storedEarlier(Dependency.LABEL, name));
+            findings.add(name, storedEarlier(SkepLabel.DEPENDS_ON.key(), name));
         }
     }
 

@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Digests;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.wire.FollowedStack;
@@ -59,7 +60,7 @@ public final class StackDrift {
     private static List<String> changes(SpecFingerprint applied, ServiceSpec spec) {
         SpecFingerprint current = fingerprint(spec);
         List<String> changes = new ArrayList<>();
-        String policy = spec.getAnnotations().getLabelsOrDefault(UpdatedImages.LABEL, "");
+        String policy = spec.getAnnotations().getLabelsOrDefault(SkepLabel.UPDATE.key(), "");
         if (!applied.getImage().equals(current.getImage())
                 && !UpdatedImages.keeps(policy, applied.getImage(), applied.getImage(), current.getImage())) {
             changes.add("image " + UpdatedImages.shortName(applied.getImage()) + " -> "

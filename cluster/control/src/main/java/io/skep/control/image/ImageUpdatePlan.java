@@ -1,6 +1,7 @@
 package io.skep.control.image;
 
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
@@ -42,7 +43,7 @@ public final class ImageUpdatePlan {
                         .filter(id -> {
                             Service service = state.services().get(id);
                             return service == null
-                                    || !service.getSpec().getAnnotations().containsLabels(UpdatedImages.LABEL);
+                                    || !service.getSpec().getAnnotations().containsLabels(SkepLabel.UPDATE.key());
                         })
                         .toList();
     }

@@ -4,6 +4,7 @@ import io.skep.common.DurationText;
 import io.skep.common.ReferenceGrammar;
 import io.skep.common.UpdatedImages;
 import io.skep.common.VersionTag;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.ProtoTimes;
@@ -29,16 +30,17 @@ import org.jspecify.annotations.Nullable;
  * @param window null if an update may start at any time
  */
 public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Duration minAge, Duration interval) {
-    private static final String LABEL = UpdatedImages.LABEL;
-    private static final String PREFIX = LABEL + ".";
-    private static final List<String> SETTINGS = List.of("window", "timezone", "min-age", "interval");
+    public static final String PREFIX = SkepLabel.UPDATE.key() + ".";
+    private static final List<String> SETTINGS = SkepLabel.serviceKeys(PREFIX).stream()
+            .map(ImageUpdatePolicy::setting)
+            .toList();
     private static final Duration INTERVAL_MIN = Duration.ofMinutes(1);
 
     /** Returns the labels of a spec that belong to the policy. */
     public static Map<String, String> labels(ServiceSpec spec) {
         Map<String, String> labels = new TreeMap<>();
         spec.getAnnotations().getLabelsMap().forEach((key, value) -> {
-            if (key.equals(LABEL) || key.startsWith(PREFIX)) {
+            if (key.equals(SkepLabel.UPDATE.key()) || key.startsWith(PREFIX)) {
                 labels.put(key, value);
             }
         });
@@ -52,27 +54,28 @@ public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Dura
      */
     public static @Nullable ImageUpdatePolicy parse(ClusterState state, ServiceSpec spec) {
         Map<String, String> labels = labels(spec);
-        String value = labels.remove(LABEL);
+        String value = labels.remove(SkepLabel.UPDATE.key());
         if (value == null) {
             return null;
         }
         String mode = value.strip().toLowerCase(Locale.ROOT);
         if (!mode.equals("notify") && !UpdatedImages.isAutomatic(mode)) {
-            throw InvalidLabel.of(LABEL, value, "expected notify, digest, patch or minor");
+            throw InvalidLabel.of(SkepLabel.UPDATE.key(), value, "expected notify, digest, patch or minor");
         }
         String image = spec.getTask().getContainer().getImage();
         String tag = UpdatedImages.tag(image);
         if (tag.isEmpty() || image.startsWith("sha256:") || !ReferenceGrammar.isValid(image)) {
-            throw InvalidLabel.of(LABEL, value, "the image has no tag to follow; name it as REPOSITORY:TAG");
+            throw InvalidLabel.of(
+                    SkepLabel.UPDATE.key(), value, "the image has no tag to follow; name it as REPOSITORY:TAG");
         }
         if (mode.matches("patch|minor") && VersionTag.parse(tag).isEmpty()) {
             throw InvalidLabel.of(
-                    LABEL,
+                    SkepLabel.UPDATE.key(),
                     value,
                     "the tag " + tag + " is not a version; use a tag such as 1.2.3, or follow this one with digest");
         }
         Map<String, String> settings = new TreeMap<>(defaults(state));
-        labels.forEach((key, text) -> settings.put(key.substring(PREFIX.length()), text));
+        labels.forEach((key, text) -> settings.put(setting(key), text));
         return of(mode, settings);
     }
 
@@ -92,13 +95,17 @@ public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Dura
                 throw InvalidLabel.of(PREFIX + key, value, "the known settings are " + String.join(", ", SETTINGS));
             }
         });
-        ZoneId zone = read(settings, "timezone", "UTC", text -> ZoneId.of(JobSchedule.timeZone(text)));
+        ZoneId zone = read(settings, SkepLabel.UPDATE_TIME_ZONE, "UTC", text -> ZoneId.of(JobSchedule.timeZone(text)));
         return new ImageUpdatePolicy(
                 mode,
-                read(settings, "window", "always", text -> Optional.ofNullable(UpdateWindow.parse(text, zone)))
+                read(
+                                settings,
+                                SkepLabel.UPDATE_WINDOW,
+                                "always",
+                                text -> Optional.ofNullable(UpdateWindow.parse(text, zone)))
                         .orElse(null),
-                read(settings, "min-age", "0", DurationText::parse),
-                read(settings, "interval", "1h", ImageUpdatePolicy::parseInterval));
+                read(settings, SkepLabel.UPDATE_MIN_AGE, "0", DurationText::parse),
+                read(settings, SkepLabel.UPDATE_INTERVAL, "1h", ImageUpdatePolicy::parseInterval));
     }
 
     private static Duration parseInterval(String text) {
@@ -109,12 +116,18 @@ public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Dura
         return interval;
     }
 
-    private static <T> T read(Map<String, String> settings, String key, String fallback, Function<String, T> parser) {
-        String value = settings.getOrDefault(key, fallback);
+    /** Returns the name that the cluster's defaults have for a label. */
+    private static String setting(String key) {
+        return key.substring(PREFIX.length());
+    }
+
+    private static <T> T read(
+            Map<String, String> settings, SkepLabel label, String fallback, Function<String, T> parser) {
+        String value = settings.getOrDefault(setting(label.key()), fallback);
         try {
             return parser.apply(value.strip());
         } catch (IllegalArgumentException e) {
-            throw InvalidLabel.of(PREFIX + key, value, String.valueOf(e.getMessage()));
+            throw InvalidLabel.of(label.key(), value, String.valueOf(e.getMessage()));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.skep.control.image;
 
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -36,14 +37,14 @@ public final class ImageWatches {
         // A rollback can bring back a label that an earlier release stored, without passing the feature gate.
         if (policy == null
                 || (command.getUpdateService().getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
-                        && FeatureLevel.inUse(state) < FeatureLevel.APPLICATIONS)) {
+                        && FeatureLevel.inUse(state) < SkepLabel.UPDATE.level())) {
             return result;
         }
         ImageWatch known = state.imageWatches().get(service.getId());
         if (known == null && state.imageWatches().size() >= WATCHES_MAX) {
             throw new CommandException(
                     CommandException.Code.INVALID_ARGUMENT,
-                    "the limit of " + WATCHES_MAX + " services with the label " + UpdatedImages.LABEL
+                    "the limit of " + WATCHES_MAX + " services with the label " + SkepLabel.UPDATE.key()
                             + " is reached; remove it from another service");
         }
         ImageWatch watch = updated(
@@ -55,7 +56,7 @@ public final class ImageWatches {
                                 : ImageWatch.newBuilder().setId(service.getId()).build(),
                         policy),
                 command,
-                before == null || !before.getSpec().getAnnotations().containsLabels(UpdatedImages.LABEL));
+                before == null || !before.getSpec().getAnnotations().containsLabels(SkepLabel.UPDATE.key()));
         if (!watch.equals(known)) {
             transaction.put(Kind.IMAGE_WATCH, watch);
         }

@@ -2,6 +2,7 @@ package io.skep.control.image;
 
 import io.skep.common.CpuArchitecture;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.ImagePolicy;
@@ -55,7 +56,7 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
             throw new CommandException(
                     CommandException.Code.INVALID_ARGUMENT,
                     "service " + name + " has no update policy; set one with docker service update --label-add "
-                            + UpdatedImages.LABEL + "=notify " + name);
+                            + SkepLabel.UPDATE.key() + "=notify " + name);
         }
         return watched;
     }
@@ -200,7 +201,7 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
         String wanted = spec.getTask().getContainer().getImage();
         return UpdatedImages.isSameTag(wanted, declared)
                 && UpdatedImages.keeps(
-                        spec.getAnnotations().getLabelsOrDefault(UpdatedImages.LABEL, ""),
+                        spec.getAnnotations().getLabelsOrDefault(SkepLabel.UPDATE.key(), ""),
                         service.getSpec().getAnnotations().getLabelsOrDefault(label, ""),
                         declared,
                         image())

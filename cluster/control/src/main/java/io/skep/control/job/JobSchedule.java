@@ -2,6 +2,7 @@ package io.skep.control.job;
 
 import io.skep.common.DurationText;
 import io.skep.common.EditDistance;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.InvalidLabel;
@@ -24,13 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record JobSchedule(
         String expression, String timeZone, Timetable cron, Overlap overlap, Duration timeout, int history) {
-    public static final String LABEL = "io.skep.schedule";
-    public static final String TIME_ZONE = LABEL + ".timezone";
-    public static final String OVERLAP = LABEL + ".overlap";
-    public static final String TIMEOUT = LABEL + ".timeout";
-    public static final String HISTORY = LABEL + ".history";
 
-    private static final List<String> LABELS = List.of(LABEL, TIME_ZONE, OVERLAP, TIMEOUT, HISTORY);
+    private static final List<String> LABELS = SkepLabel.serviceKeys(SkepLabel.SCHEDULE.key());
     private static final int HISTORY_MAX = 100;
     private static final int ZONE_LENGTH_MAX = 64;
 
@@ -52,13 +48,14 @@ public record JobSchedule(
      */
     public static @Nullable JobSchedule parse(ServiceSpec spec) {
         Map<String, String> labels = spec.getAnnotations().getLabelsMap();
-        String expression = labels.get(LABEL);
+        String expression = labels.get(SkepLabel.SCHEDULE.key());
         if (expression == null) {
             for (String label : LABELS) {
                 if (labels.containsKey(label)) {
                     throw new CommandException(
                             Code.INVALID_ARGUMENT,
-                            "label " + label + " has no effect without " + LABEL + "; add a schedule, or remove it");
+                            "label " + label + " has no effect without " + SkepLabel.SCHEDULE.key()
+                                    + "; add a schedule, or remove it");
                 }
             }
             return null;
@@ -66,20 +63,24 @@ public record JobSchedule(
         if (!spec.hasReplicatedJob() && !spec.hasGlobalJob()) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
-                    "label " + LABEL + " needs a job; create the service with mode replicated-job or global-job");
+                    "label " + SkepLabel.SCHEDULE.key()
+                            + " needs a job; create the service with mode replicated-job or global-job");
         }
         if (expression.contains("TZ=")) {
-            throw InvalidLabel.of(LABEL, expression, "set the time zone with the label " + TIME_ZONE);
+            throw InvalidLabel.of(
+                    SkepLabel.SCHEDULE.key(),
+                    expression,
+                    "set the time zone with the label " + SkepLabel.SCHEDULE_TIME_ZONE.key());
         }
-        String timeZone = read(labels, TIME_ZONE, "UTC", JobSchedule::timeZone);
+        String timeZone = read(labels, SkepLabel.SCHEDULE_TIME_ZONE.key(), "UTC", JobSchedule::timeZone);
         ZoneId zone = timeZone.equals("UTC") ? ZoneOffset.UTC : ZoneId.of(timeZone);
         return new JobSchedule(
                 String.join(" ", expression.strip().split("\\s+", -1)),
                 timeZone,
-                read(labels, LABEL, "", text -> Timetable.parse(text, zone)),
-                read(labels, OVERLAP, "skip", JobSchedule::overlap),
-                read(labels, TIMEOUT, "0", DurationText::parse),
-                read(labels, HISTORY, "10", JobSchedule::history));
+                read(labels, SkepLabel.SCHEDULE.key(), "", text -> Timetable.parse(text, zone)),
+                read(labels, SkepLabel.SCHEDULE_OVERLAP.key(), "skip", JobSchedule::overlap),
+                read(labels, SkepLabel.SCHEDULE_TIMEOUT.key(), "0", DurationText::parse),
+                read(labels, SkepLabel.SCHEDULE_HISTORY.key(), "10", JobSchedule::history));
     }
 
     /**
@@ -96,7 +97,7 @@ public record JobSchedule(
 
     /** Returns whether a spec's schedule has {@code @every} or {@code ?}, which feature level 4 cannot read. */
     public static boolean hasExtendedSyntax(ServiceSpec spec) {
-        String expression = spec.getAnnotations().getLabelsOrDefault(LABEL, "");
+        String expression = spec.getAnnotations().getLabelsOrDefault(SkepLabel.SCHEDULE.key(), "");
         return IntervalSchedule.matches(expression) || expression.contains("?");
     }
 

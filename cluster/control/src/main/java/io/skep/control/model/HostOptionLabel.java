@@ -1,8 +1,9 @@
 package io.skep.control.model;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.skep.common.ByteSizes;
 import io.skep.common.CdiNames;
-import io.skep.store.FeatureLevel;
+import io.skep.common.label.SkepLabel;
 import io.skep.wire.HostOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -11,20 +12,22 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A service label that sets one field of {@link HostOptions}, and the syntax of its value. */
 public enum HostOptionLabel {
-    DEVICES("devices", HostOptions.DEVICES_FIELD_NUMBER),
-    GPUS("gpus", HostOptions.GPUS_FIELD_NUMBER),
-    PRIVILEGED("privileged", HostOptions.PRIVILEGED_FIELD_NUMBER),
-    SHM_SIZE("shm-size", HostOptions.SHM_SIZE_FIELD_NUMBER),
-    SECURITY_OPT("security-opt", HostOptions.SECURITY_OPT_FIELD_NUMBER),
-    GROUP_ADD("group-add", HostOptions.GROUP_ADD_FIELD_NUMBER),
-    PID("pid", HostOptions.PID_FIELD_NUMBER),
-    IPC("ipc", HostOptions.IPC_FIELD_NUMBER),
-    PORTS("ports", HostOptions.BOUND_PORTS_FIELD_NUMBER),
-    NETWORK_MODE("network-mode", HostOptions.NETWORK_SERVICE_FIELD_NUMBER),
-    ADDRESSES("addresses", HostOptions.FIXED_ADDRESSES_FIELD_NUMBER);
+    DEVICES(SkepLabel.DEVICES, HostOptions.DEVICES_FIELD_NUMBER),
+    GPUS(SkepLabel.GPUS, HostOptions.GPUS_FIELD_NUMBER),
+    PRIVILEGED(SkepLabel.PRIVILEGED, HostOptions.PRIVILEGED_FIELD_NUMBER),
+    SHM_SIZE(SkepLabel.SHM_SIZE, HostOptions.SHM_SIZE_FIELD_NUMBER),
+    SECURITY_OPT(SkepLabel.SECURITY_OPT, HostOptions.SECURITY_OPT_FIELD_NUMBER),
+    GROUP_ADD(SkepLabel.GROUP_ADD, HostOptions.GROUP_ADD_FIELD_NUMBER),
+    PID(SkepLabel.PID, HostOptions.PID_FIELD_NUMBER),
+    IPC(SkepLabel.IPC, HostOptions.IPC_FIELD_NUMBER),
+    PORTS(SkepLabel.PORTS, HostOptions.BOUND_PORTS_FIELD_NUMBER),
+    NETWORK_MODE(SkepLabel.NETWORK_MODE, HostOptions.NETWORK_SERVICE_FIELD_NUMBER),
+    ADDRESSES(SkepLabel.ADDRESSES, HostOptions.FIXED_ADDRESSES_FIELD_NUMBER);
 
     /** The GPU count that stands for all of a node's GPUs. */
     public static final int ALL_GPUS = -1;
@@ -40,30 +43,39 @@ public enum HostOptionLabel {
     private static final Pattern PROFILE = Pattern.compile("[\\w./-]+");
     private static final Pattern GPU_COUNT = Pattern.compile("-1|[0-9]{1,4}");
 
-    private final String key;
+    private final SkepLabel label;
     private final int fieldNumber;
 
-    HostOptionLabel(String name, int fieldNumber) {
-        this.key = "io.skep." + name;
+    HostOptionLabel(SkepLabel label, int fieldNumber) {
+        this.label = label;
         this.fieldNumber = fieldNumber;
     }
 
+    /** Returns the option that a label sets, or null. */
+    public static @Nullable HostOptionLabel of(SkepLabel label) {
+        return Stream.of(values())
+                .filter(option -> option.label == label)
+                .findAny()
+                .orElse(null);
+    }
+
     public String key() {
-        return key;
+        return label.key();
+    }
+
+    /** Returns the kind of {@code --allow} that an operator needs for the option, or an empty string. */
+    public String grant() {
+        return label.access().grant();
+    }
+
+    int level() {
+        return label.level();
     }
 
     public boolean isSetIn(HostOptions options) {
+        FieldDescriptor field = HostOptions.getDescriptor().findFieldByNumber(fieldNumber);
         return (this == NETWORK_MODE && options.getNoNetwork())
-                || options.getAllFields()
-                        .containsKey(HostOptions.getDescriptor().findFieldByNumber(fieldNumber));
-    }
-
-    /** Returns the feature level that introduced the label. */
-    public int level() {
-        return switch (this) {
-            case DEVICES, GPUS, PRIVILEGED, SHM_SIZE, SECURITY_OPT, GROUP_ADD, PID, IPC -> FeatureLevel.VOLUMES;
-            case PORTS, NETWORK_MODE, ADDRESSES -> FeatureLevel.APPLICATIONS;
-        };
+                || (field.isRepeated() ? options.getRepeatedFieldCount(field) > 0 : options.hasField(field));
     }
 
     /**

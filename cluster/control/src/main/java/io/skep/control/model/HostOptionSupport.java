@@ -1,7 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.files.ShippedFiles;
-import io.skep.store.FeatureLevel;
+import io.skep.common.label.SkepLabel;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
@@ -18,7 +17,7 @@ public final class HostOptionSupport {
     public static boolean fits(TaskSpec spec, Node node) {
         HostOptions options = spec.getContainer().getHostOptions();
         return (!spec.getContainer().hasHostOptions() || (understands(options, node) && hasDevices(options, node)))
-                && (hasLevel(node, FeatureLevel.APPLICATIONS) || !shipsFiles(spec));
+                && (hasLevel(node, SkepLabel.FILES.level()) || !shipsFiles(spec));
     }
 
     private static boolean hasLevel(Node node, int level) {
@@ -33,22 +32,20 @@ public final class HostOptionSupport {
 
     /** Returns the feature level that a node needs for the options, or 0 if a Docker Engine can run the task. */
     public static int level(HostOptions options) {
-        if (options.getBoundPortsCount() > 0
-                || options.getNoNetwork()
-                || !options.getNetworkService().isEmpty()) {
-            return FeatureLevel.APPLICATIONS;
+        int level = 0;
+        for (HostOptionLabel option : HostOptionLabel.values()) {
+            // The leader allocates fixed addresses like any other.
+            if (option != HostOptionLabel.ADDRESSES && option.isSetIn(options)) {
+                level = Math.max(level, option.level());
+            }
         }
-        // The leader allocates fixed addresses like any other.
-        HostOptions onNode = options.getFixedAddressesCount() == 0
-                ? options
-                : options.toBuilder().clearFixedAddresses().build();
-        return onNode.equals(HostOptions.getDefaultInstance()) ? 0 : FeatureLevel.VOLUMES;
+        return level;
     }
 
     /** Returns whether a mount of the task names a tree of shipped files. */
     public static boolean shipsFiles(TaskSpec spec) {
         for (Mount mount : spec.getContainer().getMountsList()) {
-            if (mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
+            if (mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key())) {
                 return true;
             }
         }

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A <i>companion</i> is a service or task that joins the network namespace of another one, its <i>provider</i>.
  */
 public final class NetworkModes {
-    public static final String LABEL = "io.skep.network-mode";
 
     private NetworkModes() {}
 

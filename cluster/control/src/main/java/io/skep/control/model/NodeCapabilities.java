@@ -1,5 +1,6 @@
 package io.skep.control.model;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
@@ -8,13 +9,13 @@ import io.skep.wire.NodeRole;
 
 /** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
 public final class NodeCapabilities {
-    /** The engine label that identifies a Skep node. */
-    public static final String LABEL = "io.skep.version";
+
+    public static final String LABEL = SkepLabel.VERSION.key();
 
     private NodeCapabilities() {}
 
     public static boolean isSkep(Node node) {
-        return node.getDescription().getEngine().containsLabels(LABEL);
+        return node.getDescription().getEngine().containsLabels(SkepLabel.VERSION.key());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.skep.control.model;
 
 import io.skep.common.NodeCondition;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.Event;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
@@ -10,14 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Node queries shared by commands and control loops. */
 public final class Nodes {
-    /** Engine label that the leader adds to a node that cannot run containers; its value is the reason. */
-    public static final String WITHOUT_EXECUTOR_LABEL = "io.skep.without-executor";
 
     private Nodes() {}
 
     /** Returns why a node cannot run containers, or the empty string. */
     public static String withoutExecutor(Node node) {
-        return node.getDescription().getEngine().getLabelsOrDefault(WITHOUT_EXECUTOR_LABEL, "");
+        return node.getDescription().getEngine().getLabelsOrDefault(SkepLabel.WITHOUT_EXECUTOR.key(), "");
     }
 
     /** Returns whether a node is ready and takes new tasks. */

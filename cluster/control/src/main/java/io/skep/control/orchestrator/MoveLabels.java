@@ -1,6 +1,7 @@
 package io.skep.control.orchestrator;
 
 import io.skep.common.DurationText;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.InvalidLabel;
 import io.skep.wire.ServiceSpec;
 import java.time.Duration;
@@ -8,8 +9,6 @@ import java.util.Map;
 
 /** The service labels that control drains and rebalancing. */
 public final class MoveLabels {
-    public static final String DRAIN_TIMEOUT = "io.skep.drain-timeout";
-    public static final String REBALANCE = "io.skep.rebalance";
 
     private static final Duration DRAIN_TIMEOUT_DEFAULT = Duration.ofMinutes(5);
 
@@ -22,20 +21,23 @@ public final class MoveLabels {
      */
     public static void check(ServiceSpec spec) {
         Map<String, String> labels = spec.getAnnotations().getLabelsMap();
-        String timeout = labels.getOrDefault(DRAIN_TIMEOUT, "0");
+        String timeout = labels.getOrDefault(SkepLabel.DRAIN_TIMEOUT.key(), "0");
         try {
             var _ = DurationText.parse(timeout);
         } catch (IllegalArgumentException e) {
-            throw InvalidLabel.of(DRAIN_TIMEOUT, timeout, String.valueOf(e.getMessage()));
+            throw InvalidLabel.of(SkepLabel.DRAIN_TIMEOUT.key(), timeout, String.valueOf(e.getMessage()));
         }
-        if (labels.containsKey(REBALANCE) && !hasRebalance(spec, true) && !hasRebalance(spec, false)) {
-            throw InvalidLabel.of(REBALANCE, labels.getOrDefault(REBALANCE, ""), "expected true or false");
+        if (labels.containsKey(SkepLabel.REBALANCE.key()) && !hasRebalance(spec, true) && !hasRebalance(spec, false)) {
+            throw InvalidLabel.of(
+                    SkepLabel.REBALANCE.key(),
+                    labels.getOrDefault(SkepLabel.REBALANCE.key(), ""),
+                    "expected true or false");
         }
     }
 
     /** Returns how long a start-first task outlasts the drain of its node. */
     public static Duration drainTimeout(ServiceSpec spec) {
-        String timeout = spec.getAnnotations().getLabelsMap().get(DRAIN_TIMEOUT);
+        String timeout = spec.getAnnotations().getLabelsMap().get(SkepLabel.DRAIN_TIMEOUT.key());
         try {
             return timeout == null ? DRAIN_TIMEOUT_DEFAULT : DurationText.parse(timeout);
         } catch (IllegalArgumentException e) {
@@ -44,8 +46,10 @@ public final class MoveLabels {
         }
     }
 
-    /** Returns whether {@value #REBALANCE} is set to this value. */
+    /** Returns whether {@link SkepLabel#REBALANCE} is set to this value. */
     public static boolean hasRebalance(ServiceSpec spec, boolean value) {
-        return spec.getAnnotations().getLabelsOrDefault(REBALANCE, "").equalsIgnoreCase(Boolean.toString(value));
+        return spec.getAnnotations()
+                .getLabelsOrDefault(SkepLabel.REBALANCE.key(), "")
+                .equalsIgnoreCase(Boolean.toString(value));
     }
 }

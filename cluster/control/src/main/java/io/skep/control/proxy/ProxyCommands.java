@@ -2,6 +2,7 @@ package io.skep.control.proxy;
 
 import io.skep.common.ControlCharacters;
 import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -177,8 +178,9 @@ public final class ProxyCommands {
         RouteTable table = RouteTable.of(transaction.state());
         for (String name : accepted) {
             Service service = transaction.state().services().byName(name);
-            if (service == null || !service.getSpec().getAnnotations().containsLabels(ProxyLabels.HOST)) {
-                throw invalid("failed to accept \"" + name + "\": no such service with the label " + ProxyLabels.HOST);
+            if (service == null || !service.getSpec().getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
+                throw invalid("failed to accept \"" + name + "\": no such service with the label "
+                        + SkepLabel.PROXY_HOST.key());
             }
             activate(transaction, table, service);
         }

@@ -1,6 +1,7 @@
 package io.skep.control.proxy;
 
 import io.skep.common.ControlCharacters;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.CommandException;
@@ -17,14 +18,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the {@code io.skep.proxy} labels of a service. */
+/** Parses the {@code io.skep.proxy.*} labels of a service. */
 public final class ProxyLabels {
-    private static final String PREFIX = "io.skep.proxy.";
-    public static final String HOST = PREFIX + "host";
-    private static final String PORT = PREFIX + "port";
-    private static final String PATH = PREFIX + "path";
-    private static final String ACCESS = PREFIX + "access";
-    private static final List<String> KEYS = List.of(HOST, PORT, PATH, ACCESS);
+    public static final String PREFIX = "io.skep.proxy.";
+    private static final List<String> KEYS = SkepLabel.serviceKeys(PREFIX);
     private static final int HOSTS_MAX = 100;
     static final int PORT_MAX = 65_535;
 
@@ -56,13 +53,13 @@ public final class ProxyLabels {
                                 + String.join(", ", KEYS));
             }
         }
-        String hosts = labels.get(HOST);
+        String hosts = labels.get(SkepLabel.PROXY_HOST.key());
         return hosts == null
                 ? null
                 : ProxySpec.newBuilder()
                         .addAllHosts(hosts(hosts))
-                        .setPath(path(labels.getOrDefault(PATH, "")))
-                        .setClients(clients(labels.getOrDefault(ACCESS, "")))
+                        .setPath(path(labels.getOrDefault(SkepLabel.PROXY_PATH.key(), "")))
+                        .setClients(clients(labels.getOrDefault(SkepLabel.PROXY_ACCESS.key(), "")))
                         .build();
     }
 
@@ -71,11 +68,12 @@ public final class ProxyLabels {
                 .filter(name -> !name.isEmpty())
                 .toList();
         if (names.isEmpty() || names.size() > HOSTS_MAX) {
-            throw InvalidLabel.of(HOST, label, "expected 1 to " + HOSTS_MAX + " comma-separated names");
+            throw InvalidLabel.of(
+                    SkepLabel.PROXY_HOST.key(), label, "expected 1 to " + HOSTS_MAX + " comma-separated names");
         }
         for (String name : names) {
             if (!ProxySyntax.isHost(name)) {
-                throw InvalidLabel.of(HOST, name, ProxySyntax.HOST_EXPECTED);
+                throw InvalidLabel.of(SkepLabel.PROXY_HOST.key(), name, ProxySyntax.HOST_EXPECTED);
             }
         }
         return names.stream()
@@ -88,7 +86,9 @@ public final class ProxyLabels {
         String path = label.endsWith("/") ? label.substring(0, label.length() - 1) : label;
         if (!ProxySyntax.isPath(path)) {
             throw InvalidLabel.of(
-                    PATH, label, "expected a path prefix such as /api, with letters, digits and the characters ._~-");
+                    SkepLabel.PROXY_PATH.key(),
+                    label,
+                    "expected a path prefix such as /api, with letters, digits and the characters ._~-");
         }
         return path;
     }
@@ -98,16 +98,16 @@ public final class ProxyLabels {
             case "" -> ProxySpec.Clients.BY_NAME;
             case "lan" -> ProxySpec.Clients.LAN;
             case "public" -> ProxySpec.Clients.PUBLIC;
-            default -> throw InvalidLabel.of(ACCESS, label, "expected lan or public");
+            default -> throw InvalidLabel.of(SkepLabel.PROXY_ACCESS.key(), label, "expected lan or public");
         };
     }
 
     /** Returns the port of the label, or else the container port of the only published TCP port. */
     static int port(ServiceSpec spec) {
-        String label = of(spec).get(PORT);
+        String label = of(spec).get(SkepLabel.PROXY_PORT.key());
         if (label != null) {
             if (!label.matches("[1-9][0-9]{0,4}") || Integer.parseInt(label) > PORT_MAX) {
-                throw InvalidLabel.of(PORT, label, "expected a port from 1 to " + PORT_MAX);
+                throw InvalidLabel.of(SkepLabel.PROXY_PORT.key(), label, "expected a port from 1 to " + PORT_MAX);
             }
             return Integer.parseInt(label);
         }
@@ -116,7 +116,7 @@ public final class ProxyLabels {
         if (ports.size() != 1) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
-                    "missing label " + PORT + ": the service publishes "
+                    "missing label " + SkepLabel.PROXY_PORT.key() + ": the service publishes "
                             + (ports.isEmpty() ? "no TCP port" : "several TCP ports")
                             + "; set the label to the container's HTTP port");
         }

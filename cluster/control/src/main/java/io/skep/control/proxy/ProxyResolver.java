@@ -1,5 +1,6 @@
 package io.skep.control.proxy;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -73,12 +74,12 @@ public final class ProxyResolver {
     }
 
     private static String hostLabel(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(ProxyLabels.HOST, "");
+        return spec.getAnnotations().getLabelsOrDefault(SkepLabel.PROXY_HOST.key(), "");
     }
 
     /** Returns whether a stored spec has names that are not in effect. */
     public static boolean isInactive(ServiceSpec spec) {
-        return !spec.hasProxy() && spec.getAnnotations().containsLabels(ProxyLabels.HOST);
+        return !spec.hasProxy() && spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key());
     }
 
     private static ServiceSpec withoutRoutes(ServiceSpec spec) {
@@ -131,7 +132,8 @@ public final class ProxyResolver {
 
     private static CommandException conflicting(String other) {
         return new CommandException(
-                Code.INVALID_ARGUMENT, "conflicting options: the label " + ProxyLabels.HOST + " and " + other);
+                Code.INVALID_ARGUMENT,
+                "conflicting options: the label " + SkepLabel.PROXY_HOST.key() + " and " + other);
     }
 
     /**
@@ -153,7 +155,7 @@ public final class ProxyResolver {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
                     "port '" + port + "' is already in use by the HTTPS proxy; give the service a name with the label "
-                            + ProxyLabels.HOST + " instead, or publish another port");
+                            + SkepLabel.PROXY_HOST.key() + " instead, or publish another port");
         }
         if (service.getSpec().hasProxy()) {
             checkNames(RouteTable.of(state), service.getId(), service.getSpec());
@@ -185,9 +187,9 @@ public final class ProxyResolver {
 
     /** Returns a warning if the names of an accepted spec have no effect. */
     public static List<String> warnings(ClusterState state, ServiceSpec spec) {
-        String noEffect = "label " + ProxyLabels.HOST + " has no effect";
-        if (!spec.getAnnotations().containsLabels(ProxyLabels.HOST)) {
-            return spec.getTask().getContainer().containsLabels(ProxyLabels.HOST)
+        String noEffect = "label " + SkepLabel.PROXY_HOST.key() + " has no effect";
+        if (!spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
+            return spec.getTask().getContainer().containsLabels(SkepLabel.PROXY_HOST.key())
                     ? List.of("container " + noEffect
                             + "; make it a service label with --label, or move it to deploy.labels in the stack file")
                     : List.of();

@@ -1,6 +1,7 @@
 package io.skep.control.rotation;
 
 import io.skep.common.StackRecords;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Loop;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -108,7 +109,7 @@ public final class OldVersionReaper implements Loop {
 
     private static boolean isKeptBy(Annotations record, DataVersion version) {
         String stack = version.annotations().getLabelsOrDefault(STACK_LABEL, "");
-        return record.getLabelsOrDefault(StackRecords.KEPT_VERSIONS, "").contains(version.id())
+        return record.getLabelsOrDefault(SkepLabel.VERSIONS_KEEP.key(), "").contains(version.id())
                 && StackRecords.isRecord(record.getName())
                 && stack.equals(record.getLabelsOrDefault(STACK_LABEL, ""));
     }

@@ -1,5 +1,6 @@
 package io.skep.control.rotation;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.InvalidLabel;
@@ -12,8 +13,6 @@ import java.util.List;
 
 /** The rules that secret and config versions add to Docker's commands for services, secrets and configs. */
 public final class VersionRules {
-    /** With {@code true}, an update of a secret's or config's data creates a version instead of being rejected. */
-    public static final String LABEL = "io.skep.rotate";
 
     private VersionRules() {}
 
@@ -23,15 +22,15 @@ public final class VersionRules {
      * @throws CommandException if its value is invalid
      */
     public static void checkLabel(Annotations annotations) {
-        String value = annotations.getLabelsOrDefault(LABEL, "false");
+        String value = annotations.getLabelsOrDefault(SkepLabel.ROTATE.key(), "false");
         if (!rotatesOnUpdate(annotations) && !value.equalsIgnoreCase("false")) {
-            throw InvalidLabel.of(LABEL, value, "expected true or false");
+            throw InvalidLabel.of(SkepLabel.ROTATE.key(), value, "expected true or false");
         }
     }
 
     /** Returns whether a secret or config has opted in to updates of its data. */
     public static boolean rotatesOnUpdate(Annotations annotations) {
-        return annotations.getLabelsOrDefault(LABEL, "").equalsIgnoreCase("true");
+        return annotations.getLabelsOrDefault(SkepLabel.ROTATE.key(), "").equalsIgnoreCase("true");
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.skep.control.scheduler;
 
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
@@ -86,7 +87,7 @@ final class NetworkPlacement {
             return waiting(
                     "no such service",
                     new Choice("create it", ""),
-                    new Choice("correct the label " + NetworkModes.LABEL + ", which takes a full name", ""));
+                    new Choice("correct the label " + SkepLabel.NETWORK_MODE.key() + ", which takes a full name", ""));
         }
         Choice check = new Choice("check that service", "skep why " + providerName());
         if (paired != null) {

@@ -1,5 +1,6 @@
 package io.skep.control.scheduler;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.EngineVersion;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
@@ -12,7 +13,7 @@ import java.util.List;
 /** A part of a task spec that older nodes would ignore. Tasks that use it are placed only on nodes that support it. */
 public enum TaskFeature {
     SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
-    SHIPPED_FILES("files from the project directory", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
+    SHIPPED_FILES("files from the project directory", SkepLabel.FILES.level(), TaskFeature.NO_DOCKER),
     PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
     PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER);
 

@@ -1,11 +1,11 @@
 package io.skep.control.update;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.InvalidLabel;
 import io.skep.wire.ServiceSpec;
 
 /** The service label with which an owner lets a whole stack roll, without downtime and without a copy of its data. */
 public final class UpdateMode {
-    public static final String LABEL = "io.skep.safe-update";
 
     private UpdateMode() {}
 
@@ -15,12 +15,18 @@ public final class UpdateMode {
      * @throws CommandException if its value is invalid
      */
     public static void check(ServiceSpec spec) {
-        if (spec.getAnnotations().containsLabels(LABEL) && !isRolling(spec)) {
-            throw InvalidLabel.of(LABEL, spec.getAnnotations().getLabelsOrThrow(LABEL), "expected rolling");
+        if (spec.getAnnotations().containsLabels(SkepLabel.SAFE_UPDATE.key()) && !isRolling(spec)) {
+            throw InvalidLabel.of(
+                    SkepLabel.SAFE_UPDATE.key(),
+                    spec.getAnnotations().getLabelsOrThrow(SkepLabel.SAFE_UPDATE.key()),
+                    "expected rolling");
         }
     }
 
     static boolean isRolling(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(LABEL, "").strip().equalsIgnoreCase("rolling");
+        return spec.getAnnotations()
+                .getLabelsOrDefault(SkepLabel.SAFE_UPDATE.key(), "")
+                .strip()
+                .equalsIgnoreCase("rolling");
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.isolation.IsolationCheck;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
@@ -93,7 +94,7 @@ final class UpdatePlan {
                             ? "cannot restore the data of " + stack + ": " + causes
                             : "cannot update " + stack + " safely: " + causes
                                     + ". To update without a copy of the data, give a service the label "
-                                    + UpdateMode.LABEL + "=rolling");
+                                    + SkepLabel.SAFE_UPDATE.key() + "=rolling");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupLabels;
@@ -149,7 +150,8 @@ final class WritableData {
                 .forEach(target -> refuse(
                         service,
                         target,
-                        "it is an anonymous volume; first deploy only the label " + BackupMounts.LABEL + "=" + target));
+                        "it is an anonymous volume; first deploy only the label " + SkepLabel.BACKUP_MOUNTS.key() + "="
+                                + target));
     }
 
     private static boolean isAt(Mount mount, String target) {
@@ -161,7 +163,7 @@ final class WritableData {
                 && service.getSpec().getTask().getContainer().getMountsList().stream()
                         .noneMatch(mount -> isAt(mount, target) && BackupLabels.isDisposable(mount))) {
             obstacles.add(target + " of service " + DisplayFormat.serviceName(service) + " cannot be copied: " + problem
-                    + ", or list the path in the label " + BackupLabels.DISPOSABLE);
+                    + ", or list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key());
         }
     }
 }

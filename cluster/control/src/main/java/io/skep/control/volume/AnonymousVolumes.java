@@ -2,7 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.Digests;
 import io.skep.common.MountLabels;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the anonymous volumes of services with the label {@value MountLabels#VOLUMES}, so that they outlive a task.
+ * Names the anonymous volumes of services with the label {@link SkepLabel#VOLUMES}, so that they outlive a task.
  *
  * <p>The name follows from the service's name, the slot and the mount target. It appears only in the assignment that a
  * node receives, so the stored task still equals its service's spec. A node that has the data in an anonymous volume
@@ -43,7 +43,7 @@ public final class AnonymousVolumes {
                 && !mount.getTarget().contains("{{")
                 && NamedMount.isLocal(mount)
                 && mount.getVolumeOptions().getDriverConfig().getOptionsCount() == 0
-                && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE);
+                && !mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key());
     }
 
     /** Returns the name of a kept volume. Slot 0 gives the name that a global service uses on each node. */
@@ -81,7 +81,7 @@ public final class AnonymousVolumes {
             if (isKeepable(given) && !NamedMount.label(given).equals(NamedMount.EPHEMERAL)) {
                 String name = name(task.getServiceAnnotations().getName(), task.getSlot(), given.getTarget());
                 if (perNode || VolumeRecords.claim(task, name) != null) {
-                    mount.setSource(name).getVolumeOptionsBuilder().putLabels(MountLabels.KEPT_ANONYMOUS, "kept");
+                    mount.setSource(name).getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME_ANONYMOUS.key(), "kept");
                 }
             }
         }

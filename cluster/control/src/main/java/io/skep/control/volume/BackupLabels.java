@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;
@@ -19,11 +20,6 @@ import java.util.stream.Stream;
 
 /** Reads how volumes are backed up from their labels and from those of the services that write to them. */
 public final class BackupLabels {
-    /** The mount targets, separated by commas, whose data is not reported as unprotected. */
-    public static final String DISPOSABLE = "io.skep.backup.disposable";
-
-    static final String MODE = "io.skep.backup";
-    static final String COMMAND = "io.skep.backup.command";
 
     /** If services disagree, the mode that comes later in this list applies. */
     private static final List<String> MODES = List.of("off", "live", "pause", "stop");
@@ -55,7 +51,7 @@ public final class BackupLabels {
             if (!target.matches("(?s)/.*|[A-Za-z]:.*")) {
                 throw new CommandException(
                         Code.INVALID_ARGUMENT,
-                        "invalid value \"" + target + "\" for label " + DISPOSABLE
+                        "invalid value \"" + target + "\" for label " + SkepLabel.BACKUP_DISPOSABLE.key()
                                 + ": list the absolute paths of mounts in the container, separated by commas");
             }
         }
@@ -65,15 +61,16 @@ public final class BackupLabels {
     }
 
     private static void check(Map<String, String> labels) {
-        if (labels.containsKey(MODE) && !MODES.contains(value(labels))) {
+        if (labels.containsKey(SkepLabel.BACKUP.key()) && !MODES.contains(value(labels))) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
-                    "invalid value \"" + labels.get(MODE) + "\" for label " + MODE + ": use pause, stop, live or off");
+                    "invalid value \"" + labels.get(SkepLabel.BACKUP.key()) + "\" for label " + SkepLabel.BACKUP.key()
+                            + ": use pause, stop, live or off");
         }
     }
 
     private static String value(Map<String, String> labels) {
-        return labels.getOrDefault(MODE, "").toLowerCase(Locale.ROOT);
+        return labels.getOrDefault(SkepLabel.BACKUP.key(), "").toLowerCase(Locale.ROOT);
     }
 
     private static String command(Service service) {
@@ -81,7 +78,7 @@ public final class BackupLabels {
     }
 
     static String command(Annotations service) {
-        return service.getLabelsOrDefault(COMMAND, "");
+        return service.getLabelsOrDefault(SkepLabel.BACKUP_COMMAND.key(), "");
     }
 
     private static String mode(Service service) {
@@ -108,8 +105,9 @@ public final class BackupLabels {
 
     /** Returns the mount targets that a service's label declares disposable. */
     public static List<String> disposableTargets(ServiceSpec spec) {
-        return Stream.of(
-                        spec.getAnnotations().getLabelsOrDefault(DISPOSABLE, "").split(","))
+        return Stream.of(spec.getAnnotations()
+                        .getLabelsOrDefault(SkepLabel.BACKUP_DISPOSABLE.key(), "")
+                        .split(","))
                 .map(String::strip)
                 .filter(target -> !target.isEmpty())
                 .map(BackupLabels::cleanPath)

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NodeCapabilities;
@@ -21,8 +22,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the label {@value BackupMounts#LABEL}: copies it to a service's tasks, so that it restarts none, and creates
- * and removes the records of binds.
+ * Applies the label {@link SkepLabel#BACKUP_MOUNTS}: copies it to a service's tasks, so that it restarts none, and
+ * creates and removes the records of binds.
  *
  * <p>A bind gets its record once a task has started with it, which shows the node that has the data, and only while all
  * tasks are on that node. It ignores the transaction's budget, because {@link VolumePinner} must not get ahead of it.
@@ -41,13 +42,13 @@ public final class BackupMountPinner implements Loop {
     }
 
     private static List<NamedMount> binds(Service service) {
-        return service.getSpec().getAnnotations().containsLabels(BackupMounts.LABEL)
+        return service.getSpec().getAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key())
                 ? NamedMount.of(service, 1).stream().filter(NamedMount::isBind).toList()
                 : List.of();
     }
 
     private static String label(Annotations service) {
-        return service.getLabelsOrDefault(BackupMounts.LABEL, "");
+        return service.getLabelsOrDefault(SkepLabel.BACKUP_MOUNTS.key(), "");
     }
 
     @Override
@@ -71,7 +72,7 @@ public final class BackupMountPinner implements Loop {
     }
 
     private void check(Task task) {
-        if (task.getServiceAnnotations().containsLabels(BackupMounts.LABEL)) {
+        if (task.getServiceAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key())) {
             servicesToCheck.add(task.getServiceId());
         }
     }
@@ -106,9 +107,9 @@ public final class BackupMountPinner implements Loop {
             if (!label(task.getServiceAnnotations()).equals(label)) {
                 Task.Builder changed = task.toBuilder();
                 if (label.isEmpty()) {
-                    changed.getServiceAnnotationsBuilder().removeLabels(BackupMounts.LABEL);
+                    changed.getServiceAnnotationsBuilder().removeLabels(SkepLabel.BACKUP_MOUNTS.key());
                 } else {
-                    changed.getServiceAnnotationsBuilder().putLabels(BackupMounts.LABEL, label);
+                    changed.getServiceAnnotationsBuilder().putLabels(SkepLabel.BACKUP_MOUNTS.key(), label);
                 }
                 transaction.put(Kind.TASK, changed.build());
             }

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Annotations;
@@ -11,14 +12,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Reads the service label {@value #LABEL}, which lists the targets of the binds and anonymous volumes to back up.
+ * Reads the service label {@link SkepLabel#BACKUP_MOUNTS}, which lists the targets of the binds and anonymous volumes
+ * to back up.
  *
  * <p>Each gets the record of a pinned volume, and with it a volume's jobs, owner and generations. A target that the
  * spec does not mount stands for a volume of the image, and is kept as {@link AnonymousVolumes} describes. The record
  * of a bind has the path on the host; {@link BackupMountPinner} creates it.
  */
 public final class BackupMounts {
-    public static final String LABEL = "io.skep.backup.mounts";
 
     /** Sockets, and the host's files that hold no application data. */
     private static final Pattern SYSTEM_PATH = Pattern.compile(".*\\.sock(et)?|/(dev|proc|sys|run|var/run)(/.*)?"
@@ -31,7 +32,7 @@ public final class BackupMounts {
 
     /** Returns the normalized targets in a service's label. */
     public static List<String> targets(Annotations service) {
-        return service.containsLabels(LABEL)
+        return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
                 ? entries(service).stream()
                         .map(MountLabels::normalized)
                         .distinct()
@@ -40,14 +41,15 @@ public final class BackupMounts {
     }
 
     private static List<String> entries(Annotations service) {
-        return MountLabels.entries(service.getLabelsMap(), LABEL).stream()
+        return MountLabels.entries(service.getLabelsMap(), SkepLabel.BACKUP_MOUNTS.key()).stream()
                 .map(String::strip)
                 .filter(entry -> !entry.isEmpty())
                 .toList();
     }
 
     public static boolean lists(Annotations service, String target) {
-        return service.containsLabels(LABEL) && targets(service).contains(MountLabels.normalized(target));
+        return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
+                && targets(service).contains(MountLabels.normalized(target));
     }
 
     /** Returns an anonymous volume for each listed target that a spec does not mount. */
@@ -114,6 +116,7 @@ public final class BackupMounts {
 
     private static CommandException invalid(String target, String advice) {
         return new CommandException(
-                Code.INVALID_ARGUMENT, "invalid value \"" + target + "\" for label " + LABEL + ": " + advice);
+                Code.INVALID_ARGUMENT,
+                "invalid value \"" + target + "\" for label " + SkepLabel.BACKUP_MOUNTS.key() + ": " + advice);
     }
 }

@@ -4,6 +4,7 @@ import io.skep.common.EngineException;
 import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.TemplateContext;
+import io.skep.common.label.SkepLabel;
 import io.skep.wire.Annotations;
 import io.skep.wire.Driver;
 import io.skep.wire.Mount;
@@ -25,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param perSlot whether each slot has its own volume
  */
 public record NamedMount(String name, boolean perSlot, Mount mount) {
-    /** The volume label that overrides the cluster's volume policy. */
-    public static final String LABEL = SharedVolumeTerms.LABEL;
 
     public static final String PINNED = "pinned";
     public static final String EPHEMERAL = "ephemeral";
@@ -55,7 +54,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
                 found.add(named);
             }
         }
-        if (slot != 0 && service.containsLabels(BackupMounts.LABEL)) {
+        if (slot != 0 && service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
                     .filter(mount -> BackupMounts.isDataBind(mount) && BackupMounts.lists(service, mount.getTarget()))
@@ -79,7 +78,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     private static boolean mayHaveAny(TaskSpec spec, Annotations service) {
-        return spec.getContainer().getMountsCount() > 0 || service.containsLabels(BackupMounts.LABEL);
+        return spec.getContainer().getMountsCount() > 0 || service.containsLabels(SkepLabel.BACKUP_MOUNTS.key());
     }
 
     static @Nullable NamedMount of(Mount mount, String serviceId, Annotations service, long slot) {
@@ -129,7 +128,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     static String label(Mount mount) {
-        return mount.getVolumeOptions().getLabelsOrDefault(LABEL, "");
+        return mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.VOLUME.key(), "");
     }
 
     public boolean isAnonymous() {
@@ -174,7 +173,8 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     /**
-     * Returns whether the service's label {@value MountLabels#VOLUMES} or {@value BackupMounts#LABEL} pins this volume.
+     * Returns whether the service's label {@link SkepLabel#VOLUMES} or {@link SkepLabel#BACKUP_MOUNTS} pins this
+     * volume.
      */
     public boolean isKeptBy(ServiceSpec spec) {
         if (isAnonymous() && !isEphemeral() && BackupMounts.lists(spec.getAnnotations(), mount.getTarget())) {
@@ -188,7 +188,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     boolean isCommonIn(ServiceSpec spec) {
         return label(mount).isEmpty()
                 && !isBind()
-                && MountLabels.entries(spec.getAnnotations().getLabelsMap(), MountLabels.COMMON_VOLUMES)
+                && MountLabels.entries(spec.getAnnotations().getLabelsMap(), SkepLabel.VOLUMES_COMMON.key())
                         .contains(name);
     }
 }

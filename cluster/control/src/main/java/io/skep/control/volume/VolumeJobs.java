@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -212,7 +213,7 @@ public final class VolumeJobs {
     private static Map<String, String> labels(VolumeRecord volume) {
         Map<String, String> labels = new TreeMap<>(volume.getLabelsMap());
         if (SharedVolumeRules.isShared(volume)) {
-            labels.put(SharedVolumeTerms.LABEL, SharedVolumeTerms.SHARED);
+            labels.put(SkepLabel.VOLUME.key(), SharedVolumeTerms.SHARED);
         }
         return labels;
     }

@@ -3,12 +3,13 @@ package io.skep.control.volume;
 import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.VolumeWriters;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
 
-/** Validates the label {@value NamedMount#LABEL} and the {@link MountLabels} in a service spec. */
+/** Validates the label {@link SkepLabel#VOLUME} and the {@link MountLabels} in a service spec. */
 public final class VolumeLabels {
     private VolumeLabels() {}
 
@@ -18,16 +19,18 @@ public final class VolumeLabels {
      * @throws CommandException if a value is unknown, or the volume cannot be pinned
      */
     public static void check(ServiceSpec spec) {
-        checkValue(spec, MountLabels.VOLUMES, MountLabels.KEEP);
-        checkValue(spec, MountLabels.BINDS, MountLabels.LOCATE);
+        checkValue(spec, SkepLabel.VOLUMES.key(), MountLabels.KEEP);
+        checkValue(spec, SkepLabel.BINDS.key(), MountLabels.LOCATE);
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
-            String writers = mount.getVolumeOptions().getLabelsOrDefault(VolumeWriters.LABEL, VolumeWriters.ONE);
+            String writers =
+                    mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.VOLUME_WRITERS.key(), VolumeWriters.ONE);
             if (!writers.equals(VolumeWriters.ONE) && !writers.equals(VolumeWriters.MANY)) {
                 throw invalid(
                         mount,
-                        "invalid value \"" + writers + "\" for label " + VolumeWriters.LABEL + ": use one or many");
+                        "invalid value \"" + writers + "\" for label " + SkepLabel.VOLUME_WRITERS.key()
+                                + ": use one or many");
             }
-            if (!mount.getVolumeOptions().containsLabels(NamedMount.LABEL)) {
+            if (!mount.getVolumeOptions().containsLabels(SkepLabel.VOLUME.key())) {
                 continue;
             }
             String value = NamedMount.label(mount);
@@ -38,7 +41,7 @@ public final class VolumeLabels {
                 default ->
                     throw invalid(
                             mount,
-                            "invalid value \"" + value + "\" for label " + NamedMount.LABEL
+                            "invalid value \"" + value + "\" for label " + SkepLabel.VOLUME.key()
                                     + ": use pinned, shared or ephemeral");
             }
         }

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
@@ -128,7 +129,7 @@ public final class VolumePinner implements Loop {
         }
         boolean byPolicy = VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED;
         boolean kept = MountLabels.keepsVolumes(task.getServiceAnnotations().getLabelsMap())
-                || task.getServiceAnnotations().containsLabels(BackupMounts.LABEL);
+                || task.getServiceAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key());
         return NamedMount.of(task).stream()
                 .anyMatch(mount -> mount.perSlot()
                         && (NamedMount.asksForRecord(mount.mount())

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -38,7 +39,7 @@ public final class VolumeWarnings {
                             .contains(mount.mount())) {
                 warnings.add("the node of the task reports no volume at "
                         + mount.mount().getTarget() + ": the next task starts with a new one. Check the label "
-                        + BackupMounts.LABEL + ", and save any data there with docker cp");
+                        + SkepLabel.BACKUP_MOUNTS.key() + ", and save any data there with docker cp");
             } else if (volume == null && mount.isAnonymous()) {
                 warnings.add("the anonymous volume at " + mount.mount().getTarget() + " is on a Docker Engine or an"
                         + " older Skep node, which cannot pass it on: the next task starts with an empty volume."
@@ -70,7 +71,7 @@ public final class VolumeWarnings {
                 && !TaskStates.isGlobal(service)
                 && !settings.getExemptList().contains(mount.name())) {
             warnings.add(unpinned + ", because several tasks write to it: each node has its own copy. Put"
-                    + " {{.Task.Slot}} in its name, or label it " + NamedMount.LABEL + "=pinned or ephemeral");
+                    + " {{.Task.Slot}} in its name, or label it " + SkepLabel.VOLUME.key() + "=pinned or ephemeral");
         }
     }
 

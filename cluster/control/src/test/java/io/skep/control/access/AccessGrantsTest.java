@@ -6,7 +6,7 @@ import static io.skep.control.ControlFixtures.world;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -327,7 +327,7 @@ class AccessGrantsTest {
                 .getVolumeOptionsBuilder()
                 .setSubpath("key.pem");
         if (shipped) {
-            options.putLabels(ShippedFiles.TREE, DIGEST);
+            options.putLabels(SkepLabel.FILES.key(), DIGEST);
         }
         return spec;
     }

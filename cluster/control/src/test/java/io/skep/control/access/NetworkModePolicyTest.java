@@ -7,10 +7,9 @@ import static io.skep.control.NetworkModeCluster.labelled;
 import static io.skep.control.NetworkModeCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.NetworkModeCluster;
-import io.skep.control.allocator.FixedAddresses;
-import io.skep.control.model.NetworkModes;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
@@ -70,7 +69,7 @@ final class NetworkModePolicyTest {
 
         assertThat(denial(companion("shop_app", "shop_vpn"))).isEmpty();
         assertThat(denial(companion("shop_app", "shop_later"))).isEmpty();
-        assertThat(denial(labelled(spec("shop_app"), NetworkModes.LABEL, "none")))
+        assertThat(denial(labelled(spec("shop_app"), SkepLabel.NETWORK_MODE.key(), "none")))
                 .isEmpty();
         assertThat(denial(companion("shop_app", "bank_db"))).isEqualTo(missing).contains(DENIED);
         for (String provider : List.of("infra_vpn", "shop_gateway", "shop_link")) {
@@ -101,11 +100,12 @@ final class NetworkModePolicyTest {
 
     @Test
     void operatorFixesAddressesOnlyInItsOwnNetworks() {
-        assertThat(denial(labelled(attached(spec("shop_dns"), "shop_net"), FixedAddresses.LABEL, "shop_net=10.0.0.9")))
+        assertThat(denial(labelled(
+                        attached(spec("shop_dns"), "shop_net"), SkepLabel.ADDRESSES.key(), "shop_net=10.0.0.9")))
                 .isEmpty();
         assertThat(denial(attached(spec("shop_dns"), "infra_net"))).isEmpty();
-        assertThat(denial(
-                        labelled(attached(spec("shop_dns"), "infra_net"), FixedAddresses.LABEL, "infra_net=10.0.1.9")))
+        assertThat(denial(labelled(
+                        attached(spec("shop_dns"), "infra_net"), SkepLabel.ADDRESSES.key(), "infra_net=10.0.1.9")))
                 .contains("it takes a fixed address in network infra_net");
     }
 }

@@ -7,6 +7,7 @@ import static io.skep.control.NetworkModeCluster.on;
 import static io.skep.control.NetworkModeCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.NetworkModeCluster;
 import io.skep.control.TestCluster;
@@ -40,11 +41,11 @@ final class FixedAddressesTest {
 
     private static NetworkSpec.Builder network(String name, String reserved) {
         return NetworkSpec.newBuilder()
-                .setAnnotations(ControlFixtures.name(name).putLabels(FixedAddresses.RESERVED_LABEL, reserved));
+                .setAnnotations(ControlFixtures.name(name).putLabels(SkepLabel.RESERVED.key(), reserved));
     }
 
     private static ServiceSpec.Builder fixed(String name, String addresses) {
-        return labelled(attached(spec(name), "net"), FixedAddresses.LABEL, addresses);
+        return labelled(attached(spec(name), "net"), SkepLabel.ADDRESSES.key(), addresses);
     }
 
     private static List<String> addresses(Task task) {
@@ -131,6 +132,6 @@ final class FixedAddressesTest {
         assertThat(services.rejection(fixed("x", "net=" + vip))).contains("as its virtual IP");
         assertThat(services.rejection(fixed("x", "net=" + ofTask))).contains("in use by another task");
         assertThat(cluster.rejection(creation(network("bad", "10.9.0.1,x")))).contains("invalid IP address \"x\"");
-        services.update("web", spec -> labelled(spec, FixedAddresses.LABEL, "net=" + ofTask));
+        services.update("web", spec -> labelled(spec, SkepLabel.ADDRESSES.key(), "net=" + ofTask));
     }
 }

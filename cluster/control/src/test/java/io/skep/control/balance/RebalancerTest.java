@@ -2,12 +2,11 @@ package io.skep.control.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
-import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -50,7 +49,7 @@ final class RebalancerTest {
         node.getDescriptionBuilder()
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 
@@ -78,7 +77,7 @@ final class RebalancerTest {
                 .setSource(volume)
                 .setTarget("/data");
         if (pinned) {
-            mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, NamedMount.PINNED);
+            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
         }
     }
 
@@ -134,7 +133,7 @@ final class RebalancerTest {
                         1,
                         spec -> mount(
                                 spec.setAnnotations(
-                                        ControlFixtures.name("pinned").putLabels(MoveLabels.REBALANCE, "true")),
+                                        ControlFixtures.name("pinned").putLabels(SkepLabel.REBALANCE.key(), "true")),
                                 "p",
                                 true)),
                 service("local", 1, spec -> mount(spec, "l", false)),
@@ -161,7 +160,10 @@ final class RebalancerTest {
                         spec -> spec.getTaskBuilder()
                                 .getRestartBuilder()
                                 .setCondition(RestartPolicy.RestartCondition.NONE)),
-                service("opted-out", 1, spec -> spec.getAnnotationsBuilder().putLabels(MoveLabels.REBALANCE, "false")),
+                service(
+                        "opted-out",
+                        1,
+                        spec -> spec.getAnnotationsBuilder().putLabels(SkepLabel.REBALANCE.key(), "false")),
                 service(
                         "constrained",
                         2,
@@ -171,7 +173,7 @@ final class RebalancerTest {
                         1,
                         spec -> mount(
                                 spec.setAnnotations(
-                                        ControlFixtures.name("cache").putLabels(MoveLabels.REBALANCE, "true")),
+                                        ControlFixtures.name("cache").putLabels(SkepLabel.REBALANCE.key(), "true")),
                                 "c",
                                 false)));
         Map<String, String> skipped =

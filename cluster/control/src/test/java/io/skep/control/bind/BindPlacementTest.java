@@ -3,6 +3,7 @@ package io.skep.control.bind;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
@@ -43,8 +44,8 @@ final class BindPlacementTest {
     private static ServiceSpec.Builder spec(String name, String... paths) {
         ServiceSpec.Builder spec = ControlFixtures.spec(name, 1);
         spec.getAnnotationsBuilder()
-                .putLabels(MountLabels.BINDS, MountLabels.LOCATE)
-                .putLabels(MountLabels.CREATED_BINDS, String.join(",", paths));
+                .putLabels(SkepLabel.BINDS.key(), MountLabels.LOCATE)
+                .putLabels(SkepLabel.BINDS_CREATE.key(), String.join(",", paths));
         for (String path : paths) {
             spec.getTaskBuilder()
                     .getContainerBuilder()
@@ -226,7 +227,7 @@ final class BindPlacementTest {
                 .setSource("state")
                 .setTarget("/state")
                 .getVolumeOptionsBuilder()
-                .putLabels(NamedMount.LABEL, NamedMount.PINNED);
+                .putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
 
         assertThat(nodesOf(create(spec))).singleElement().isIn("a", "b");
     }

@@ -9,10 +9,10 @@ import static io.skep.control.ControlFixtures.world;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
@@ -33,7 +33,7 @@ class NodeLivenessTest {
 
     private static Node skep(String id) {
         Node.Builder node = node(id);
-        node.getDescriptionBuilder().getEngineBuilder().putLabels(NodeCapabilities.LABEL, "1");
+        node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 

@@ -11,6 +11,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.JoinToken;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.certs.swarm.TrustRoot;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
 import io.skep.control.cluster.NetworkKeyRotator;
@@ -254,7 +255,7 @@ class ClusterCommandsTest {
         adopted.getSpecBuilder()
                 .getAnnotationsBuilder()
                 .putLabels(
-                        NetworkKeyRotator.KEEP_UNTIL_LABEL,
+                        SkepLabel.KEEP_NETWORK_KEYS_UNTIL.key(),
                         world.now()
                                 .plus(NetworkKeyRotator.PERIOD)
                                 .plusSeconds(60)

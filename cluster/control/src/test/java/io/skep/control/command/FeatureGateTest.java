@@ -3,6 +3,7 @@ package io.skep.control.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
 import io.skep.control.model.Lookups;
@@ -58,7 +59,7 @@ class FeatureGateTest {
                 .setHostname(id)
                 .setFeatureLevel(level < FeatureLevel.REPORTED ? 0 : level)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "0.1.0")
+                .putLabels(SkepLabel.VERSION.key(), "0.1.0")
                 .clearPlugins();
         if (level > 1) {
             node.getDescriptionBuilder().addAddresses("192.0.2.1");

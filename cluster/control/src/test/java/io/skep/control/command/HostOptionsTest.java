@@ -2,13 +2,13 @@ package io.skep.control.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.Explanation;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.GlobalJob;
@@ -42,7 +42,7 @@ class HostOptionsTest {
 
     private static Node skep(String id, int level, String... devices) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(level).getEngineBuilder().putLabels(NodeCapabilities.LABEL, "1");
+        node.getDescriptionBuilder().setFeatureLevel(level).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         node.getDescriptionBuilder().getDevicesBuilder().addAllNames(List.of(devices));
         return node.build();
     }

@@ -27,15 +27,25 @@ final class LabelCommands {
                 command.getCreateServiceBuilder().setSpec(service);
             }
             case "volume" -> {
-                Mount.Builder mount = service.getTaskBuilder().getContainerBuilder().addMountsBuilder();
+                Mount.Builder mount =
+                        service.getTaskBuilder().getContainerBuilder().addMountsBuilder();
                 mount.setType(Mount.Type.VOLUME).setTarget("/data");
                 mount.getVolumeOptionsBuilder().putAllLabels(labels);
                 command.getCreateServiceBuilder().setSpec(service);
             }
             case "network" -> command.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(own);
-            case "secret" -> command.getCreateSecretBuilder().getSpecBuilder().setAnnotations(own).setData(DATA);
-            case "config" -> command.getCreateConfigBuilder().getSpecBuilder().setAnnotations(own).setData(DATA);
-            case "node" -> command.getUpdateNodeBuilder().setNodeId("oak").getSpecBuilder().setAnnotations(own);
+            case "secret" ->
+                command.getCreateSecretBuilder()
+                        .getSpecBuilder()
+                        .setAnnotations(own)
+                        .setData(DATA);
+            case "config" ->
+                command.getCreateConfigBuilder()
+                        .getSpecBuilder()
+                        .setAnnotations(own)
+                        .setData(DATA);
+            case "node" ->
+                command.getUpdateNodeBuilder().setNodeId("oak").getSpecBuilder().setAnnotations(own);
             case "swarm" -> command.getUpdateClusterBuilder().getSpecBuilder().setAnnotations(own);
             default -> throw new IllegalArgumentException("no command sets the labels of: " + target);
         }

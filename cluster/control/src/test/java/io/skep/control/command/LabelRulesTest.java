@@ -3,10 +3,13 @@ package io.skep.control.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.label.LabelTarget;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -21,15 +24,16 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /** Tests the feature level and the access rule of each label, as the commands that set it meet them. */
 class LabelRulesTest {
     /**
-     * The labels of release 0.3.0, whose rules must not change: the key, where it is set, a value, the level that it
-     * raises the cluster to, and why an operator without grants is denied.
+     * The rules of released labels, which must not change: the key, where it is set, a value, the level that it raises
+     * the cluster to, and why an operator without grants is denied.
      */
-    private static final List<Rule> RELEASED = """
+    private static final List<Rule> RULES = """
             addresses | service | front=10.0.0.9 | 5 | it takes a fixed address in network front
             aliases | service | db | 5 |
             backup | service | stop | 0 |
@@ -134,7 +138,7 @@ class LabelRulesTest {
     }
 
     @ParameterizedTest
-    @FieldSource("RELEASED")
+    @FieldSource("RULES")
     void releasedLabelKeepsItsLevelAndAccessRule(Rule rule) {
         assertThat(level(rule.command())).isEqualTo(rule.level());
         if (rule.denial().isEmpty()) {
@@ -144,18 +148,54 @@ class LabelRulesTest {
         }
     }
 
+    /** Fails for a row whose rule nothing enforces. A label whose rule depends on its value needs one in the list. */
+    @ParameterizedTest
+    @EnumSource(SkepLabel.class)
+    void commandsFollowTheTable(SkepLabel label) {
+        assertThat(label.level()).isBetween(0, FeatureLevel.CURRENT);
+        if (label.origin() == SkepLabel.Origin.INTERNAL || label.targets().contains(LabelTarget.ENGINE)) {
+            // No client sets these.
+            assertThat(label.level()).isZero();
+            return;
+        }
+        String value = RULES.stream()
+                .filter(rule -> rule.key().equals(label.key()))
+                .map(Rule::value)
+                .findFirst()
+                .orElse("x");
+        for (LabelTarget target : label.targets()) {
+            Command command = LabelCommands.setting(target.toString(), Map.of(label.key(), value))
+                    .build();
+            assertThat(level(command)).isEqualTo(label.level());
+            String denial = denial(command);
+            switch (label.access().rule()) {
+                case OPERATOR -> assertThat(denial).isEmpty();
+                case GRANT ->
+                    assertThat(denial)
+                            .containsPattern("--allow " + label.access().grant() + "(:|$)");
+                case SCOPE -> assertThat(denial).isNotEmpty().doesNotContain("--allow");
+                case ADMIN -> assertThat(denial).containsAnyOf("requires the admin role", "only Skep sets");
+            }
+        }
+    }
+
     @Test
     void theLevelOfSomeLabelsDependsOnTheirValue() {
-        assertThat(level(Rule.parse("volume | volume | shared | 4 |").command())).isEqualTo(4);
-        assertThat(level(Rule.parse("volume | volume | ephemeral | 0 |").command())).isZero();
-        assertThat(level(Rule.parse("schedule | service | @every 1h | 5 |").command())).isEqualTo(5);
-        assertThat(level(Rule.parse("privileged | service | false | 0 |").command())).isZero();
-        assertThat(level(Rule.parse("network-mode | service | none | 5 |").command())).isEqualTo(5);
+        assertThat(level(Rule.parse("volume | volume | shared | 4 |").command()))
+                .isEqualTo(4);
+        assertThat(level(Rule.parse("volume | volume | ephemeral | 0 |").command()))
+                .isZero();
+        assertThat(level(Rule.parse("schedule | service | @every 1h | 5 |").command()))
+                .isEqualTo(5);
+        assertThat(level(Rule.parse("privileged | service | false | 0 |").command()))
+                .isZero();
+        assertThat(level(Rule.parse("network-mode | service | none | 5 |").command()))
+                .isEqualTo(5);
     }
 
     @Test
     void aRollbackIsGatedOnlyByScheduleAndStartOrder() {
-        for (Rule rule : RELEASED) {
+        for (Rule rule : RULES) {
             Service.Builder web = ControlFixtures.service("web", 1)
                     .setPreviousSpec(rule.command().getCreateService().getSpec());
             world.change(transaction -> transaction.put(Kind.SERVICE, web.build()));
@@ -198,7 +238,7 @@ class LabelRulesTest {
                 "aliases");
         Command.Builder command = Command.newBuilder();
         for (String name : rising) {
-            Rule rule = RELEASED.stream()
+            Rule rule = RULES.stream()
                     .filter(each -> each.key().equals("io.skep." + name))
                     .findFirst()
                     .orElseThrow();

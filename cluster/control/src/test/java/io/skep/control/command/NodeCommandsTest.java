@@ -11,11 +11,11 @@ import static io.skep.control.ControlFixtures.world;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
@@ -46,7 +46,7 @@ class NodeCommandsTest {
 
     private static Node.Builder skep(String id) {
         Node.Builder node = node(id);
-        node.getDescriptionBuilder().getEngineBuilder().putLabels(NodeCapabilities.LABEL, "0.1.0");
+        node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.1.0");
         return node;
     }
 

@@ -2,11 +2,11 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.NotificationCommands;
-import io.skep.control.dependency.Dependency;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
@@ -216,7 +216,7 @@ class NotificationScenarioTest {
 
     private void createDependent(String name, String dependency) {
         Service.Builder service = service(name, "elm").setOrdered(true);
-        service.getSpecBuilder().getAnnotationsBuilder().putLabels(Dependency.LABEL, dependency);
+        service.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.DEPENDS_ON.key(), dependency);
         create(service);
     }
 

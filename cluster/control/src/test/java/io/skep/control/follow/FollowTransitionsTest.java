@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
-import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.CommandAuthorizer;
@@ -151,7 +151,7 @@ class FollowTransitionsTest {
                 .getAnnotationsBuilder()
                 .setName("shop_web")
                 .putLabels(CallerPermissions.STACK_LABEL, "shop")
-                .putLabels(UpdatedImages.LABEL, "patch");
+                .putLabels(SkepLabel.UPDATE.key(), "patch");
         ContainerSpec.Builder container = web.getSpecBuilder()
                 .getTaskBuilder()
                 .getContainerBuilder()

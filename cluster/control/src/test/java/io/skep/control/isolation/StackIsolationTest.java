@@ -7,8 +7,8 @@ import static io.skep.control.NetworkModeCluster.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
@@ -122,7 +122,7 @@ final class StackIsolationTest {
 
     private static Node skep(String id, int level) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(level).getEngineBuilder().putLabels(NodeCapabilities.LABEL, "1");
+        node.getDescriptionBuilder().setFeatureLevel(level).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 

@@ -2,6 +2,7 @@ package io.skep.control.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
@@ -83,7 +84,7 @@ final class StartFirstDrainerTest {
 
     @Test
     void restartsAFailingReplacementWithItsDelayUntilTheDeadline() {
-        cluster.update(WEB, spec -> spec.getAnnotationsBuilder().putLabels(MoveLabels.DRAIN_TIMEOUT, "12s"));
+        cluster.update(WEB, spec -> spec.getAnnotationsBuilder().putLabels(SkepLabel.DRAIN_TIMEOUT.key(), "12s"));
         cluster.failingImages.add("nginx:1");
         drain("a");
         cluster.advance(Duration.ofSeconds(11));

@@ -2,10 +2,10 @@ package io.skep.control.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
@@ -42,7 +42,7 @@ class StartOrderTest {
 
     private static NodeDescription.Builder skep() {
         NodeDescription.Builder description = ControlFixtures.description("a").setFeatureLevel(FeatureLevel.CURRENT);
-        description.getEngineBuilder().putLabels(NodeCapabilities.LABEL, "1");
+        description.getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         return description;
     }
 

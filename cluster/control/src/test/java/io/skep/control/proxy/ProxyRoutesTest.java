@@ -4,6 +4,7 @@ import static io.skep.control.ControlFixtures.START;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
 import io.skep.control.access.CallerPermissions;
@@ -259,7 +260,7 @@ final class ProxyRoutesTest {
         ServiceSpec.Builder spec = ControlFixtures.spec(name, 1);
         spec.getAnnotationsBuilder()
                 .putLabels(CallerPermissions.STACK_LABEL, name.substring(0, name.indexOf('_')))
-                .putLabels(ProxyLabels.HOST, hosts)
+                .putLabels(SkepLabel.PROXY_HOST.key(), hosts)
                 .putLabels("io.skep.proxy.port", "80");
         for (String label : labels) {
             String[] parts = label.split("=", 2);

@@ -8,6 +8,7 @@ import static io.skep.control.NetworkModeCluster.on;
 import static io.skep.control.NetworkModeCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.NetworkModeCluster;
 import io.skep.control.TestCluster;
@@ -78,7 +79,7 @@ final class NetworkGroupsTest {
                 .setSource(spec.getAnnotations().getName() + "-data")
                 .setTarget("/data")
                 .getVolumeOptionsBuilder()
-                .putLabels(NamedMount.LABEL, NamedMount.PINNED);
+                .putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
         return spec;
     }
 
@@ -248,7 +249,7 @@ final class NetworkGroupsTest {
         services.create(on("b", withVolume(spec("app"))), withVolume(spec("vpn")));
         services.update(
                 "app",
-                spec -> labelled(spec, NetworkModes.LABEL, "service:vpn")
+                spec -> labelled(spec, SkepLabel.NETWORK_MODE.key(), "service:vpn")
                         .getTaskBuilder()
                         .clearPlacement());
         services.settle();
@@ -453,7 +454,7 @@ final class NetworkGroupsTest {
         assertThat(services.rejection(labelled(companion("x", "vpn"), "io.skep.ports", "127.0.0.1:80:80/tcp")))
                 .contains("published ports");
         assertThat(services.rejection(dns)).contains("DNS settings");
-        assertThat(services.rejection(attached(labelled(spec("x"), NetworkModes.LABEL, "none"), "net")))
+        assertThat(services.rejection(attached(labelled(spec("x"), SkepLabel.NETWORK_MODE.key(), "none"), "net")))
                 .endsWith("remove them");
         assertThat(services.rejection(global(companion("x", "vpn")))).contains("give both services the same mode");
         assertThat(services.rejection(spec("late").setReplicatedJob(ReplicatedJob.getDefaultInstance())))

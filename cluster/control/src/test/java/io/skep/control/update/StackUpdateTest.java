@@ -3,18 +3,16 @@ package io.skep.control.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.dependency.Dependency;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.FeatureLevel;
@@ -161,7 +159,7 @@ final class StackUpdateTest {
         assertThat(cluster.rejection(start(web)))
                 .contains("/uploads of service shop_web cannot be copied", "volume cache is not pinned");
 
-        run(start(labelled(web, BackupLabels.DISPOSABLE, "/uploads/, /cache")));
+        run(start(labelled(web, SkepLabel.BACKUP_DISPOSABLE.key(), "/uploads/, /cache")));
         assertThat(update().getVolumesList()).containsExactly("shop_data");
     }
 
@@ -186,12 +184,12 @@ final class StackUpdateTest {
         cluster.invariant = _ -> assertThat(running()).contains("shop_db app:1", "shop_web app:1");
         List<Task> before = cluster.tasks(TaskStates::isServing);
         run(start(
-                labelled(job(BROKEN), UpdateMode.LABEL, "Rolling"),
-                labelled(web("app:2"), Dependency.LABEL, "shop_job:service_completed_successfully")));
+                labelled(job(BROKEN), SkepLabel.SAFE_UPDATE.key(), "Rolling"),
+                labelled(web("app:2"), SkepLabel.DEPENDS_ON.key(), "shop_job:service_completed_successfully")));
         reach(Phase.ROLLED_BACK);
         assertThat(cluster.tasks(TaskStates::isServing)).isEqualTo(before);
 
-        run(start(web(BROKEN), labelled(db("app:1"), UpdateMode.LABEL, "rolling")));
+        run(start(web(BROKEN), labelled(db("app:1"), SkepLabel.SAFE_UPDATE.key(), "rolling")));
         reach(Phase.ROLLED_BACK);
         assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1", "shop_web app:1");
 
@@ -319,7 +317,7 @@ final class StackUpdateTest {
         assertThat(cluster.rejection(start(db("app:2"))))
                 .contains("/cache of service shop_web cannot be copied: it is an anonymous volume");
 
-        run(start(db("app:2"), labelled(web("app:1"), BackupLabels.DISPOSABLE, "/cache")));
+        run(start(db("app:2"), labelled(web("app:1"), SkepLabel.BACKUP_DISPOSABLE.key(), "/cache")));
         reach(Phase.SUCCEEDED);
     }
 
@@ -515,7 +513,7 @@ final class StackUpdateTest {
     }
 
     private static ServiceSpec.Builder web(String image) {
-        return labelled(spec("web", image), Dependency.LABEL, "shop_db")
+        return labelled(spec("web", image), SkepLabel.DEPENDS_ON.key(), "shop_db")
                 .setReplicated(ReplicatedService.newBuilder().setReplicas(2));
     }
 
@@ -539,7 +537,7 @@ final class StackUpdateTest {
         node.getDescriptionBuilder()
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node;
     }
 }

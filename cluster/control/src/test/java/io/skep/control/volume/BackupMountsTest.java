@@ -3,9 +3,9 @@ package io.skep.control.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Checks the label {@value BackupMounts#LABEL} on the service app, in a cluster of two nodes. */
+/** Checks the label {@link SkepLabel#BACKUP_MOUNTS} on the service app, in a cluster of two nodes. */
 final class BackupMountsTest {
     private static final String APP = "app-id";
     private static final String BIND = "app.bind-srv-app";
@@ -47,7 +47,7 @@ final class BackupMountsTest {
         node.getDescriptionBuilder()
                 .setFeatureLevel(FeatureLevel.APPLICATIONS)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 
@@ -59,7 +59,7 @@ final class BackupMountsTest {
     }
 
     private void list(String targets) {
-        cluster.update(APP, spec -> spec.getAnnotationsBuilder().putLabels(BackupMounts.LABEL, targets));
+        cluster.update(APP, spec -> spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP_MOUNTS.key(), targets));
         settle();
     }
 
@@ -178,7 +178,7 @@ final class BackupMountsTest {
 
     private static ServiceSpec.Builder spec(String targets, Mount mount) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
-        spec.getAnnotationsBuilder().putLabels(BackupMounts.LABEL, targets);
+        spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP_MOUNTS.key(), targets);
         spec.getTaskBuilder().getContainerBuilder().addMounts(mount);
         return spec;
     }

@@ -3,6 +3,7 @@ package io.skep.control.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.store.FeatureLevel;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the label {@value MountLabels#VOLUMES} under the volume policy docker. */
+/** Checks the label {@link SkepLabel#VOLUMES} under the volume policy docker. */
 final class KeptVolumesTest {
     private static final String APP = "app-id";
 
@@ -56,8 +57,8 @@ final class KeptVolumesTest {
         cluster.update(
                 id,
                 spec -> spec.getAnnotationsBuilder()
-                        .putLabels(MountLabels.VOLUMES, MountLabels.KEEP)
-                        .putLabels(MountLabels.COMMON_VOLUMES, common));
+                        .putLabels(SkepLabel.VOLUMES.key(), MountLabels.KEEP)
+                        .putLabels(SkepLabel.VOLUMES_COMMON.key(), common));
         settle();
     }
 

@@ -3,6 +3,7 @@ package io.skep.control.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.VolumeWriters;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
@@ -67,7 +68,7 @@ final class PinnedVolumesTest {
 
     private static Mount.Builder labelled(String name, String value) {
         Mount.Builder mount = mount(name);
-        mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, value);
+        mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), value);
         return mount;
     }
 
@@ -272,9 +273,9 @@ final class PinnedVolumesTest {
     @Test
     void secondWriterOfALabelledVolumeWaits() {
         Mount.Builder data = labelled("data", "pinned");
-        data.getVolumeOptionsBuilder().putLabels(VolumeWriters.LABEL, "1");
+        data.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME_WRITERS.key(), "1");
         assertThat(cluster.rejection(create(service("db", 1, data)))).contains("use one or many");
-        data.getVolumeOptionsBuilder().putLabels(VolumeWriters.LABEL, VolumeWriters.ONE);
+        data.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME_WRITERS.key(), VolumeWriters.ONE);
         run(policy(Policy.PINNED));
         deploy(service("db", 2, data));
         deploy(service("other", 1, mount("data")));

@@ -3,6 +3,7 @@ package io.skep.control.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
@@ -52,7 +53,7 @@ final class SharedVolumeRulesTest {
 
     private static Mount.Builder labelled(String value) {
         Mount.Builder mount = plain();
-        mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, value);
+        mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), value);
         return mount;
     }
 

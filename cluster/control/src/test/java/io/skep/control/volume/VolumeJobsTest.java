@@ -3,12 +3,12 @@ package io.skep.control.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.DumpFailure;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
@@ -58,7 +58,7 @@ final class VolumeJobsTest {
         node.getDescriptionBuilder()
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node;
     }
 
@@ -197,7 +197,7 @@ final class VolumeJobsTest {
                         .getContainerBuilder()
                         .getMountsBuilder(0)
                         .getVolumeOptionsBuilder()
-                        .putLabels(NamedMount.LABEL, NamedMount.EPHEMERAL));
+                        .putLabels(SkepLabel.VOLUME.key(), NamedMount.EPHEMERAL));
         cluster.runUntilIdle();
 
         assertThat(UnpinnedBackups.contains(cluster.state(), "data")).isTrue();
@@ -205,15 +205,15 @@ final class VolumeJobsTest {
 
     @Test
     void labelsChooseTheMode() {
-        label(BackupLabels.COMMAND, "dump");
+        label(SkepLabel.BACKUP_COMMAND.key(), "dump");
         assertThat(new BackupLabels(cluster.state()).newJob(volume()).build())
                 .matches(job -> job.getMode() == VolumeJob.Mode.LIVE)
                 .matches(job -> job.getDumps(0).getCommand().equals("dump"));
-        label(BackupLabels.MODE, "Stop");
+        label(SkepLabel.BACKUP.key(), "Stop");
         assertThat(new BackupLabels(cluster.state()).mode(volume())).isEqualTo("stop");
-        label(BackupLabels.MODE, "off");
+        label(SkepLabel.BACKUP.key(), "off");
         assertThat(new BackupLabels(cluster.state()).isScheduled(volume())).isFalse();
-        label(BackupLabels.MODE, "never");
+        label(SkepLabel.BACKUP.key(), "never");
         assertThatThrownBy(() -> BackupLabels.check(cluster.service(DB).getSpec()))
                 .hasMessageContaining("use pause, stop, live or off");
     }
@@ -233,7 +233,7 @@ final class VolumeJobsTest {
 
         cluster.update(DB, spec -> {
             spec.getTaskBuilder().getContainerBuilder().removeMounts(1);
-            spec.getAnnotationsBuilder().putLabels(BackupLabels.COMMAND, "cat /host/etc/shadow");
+            spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP_COMMAND.key(), "cat /host/etc/shadow");
         });
         run(backUp());
 
@@ -248,7 +248,7 @@ final class VolumeJobsTest {
     void aDumpCommandRunsInATaskThatDiffersOnlyInItsImage() {
         cluster.update(DB, spec -> {
             spec.getTaskBuilder().getContainerBuilder().setImage("newer");
-            spec.getAnnotationsBuilder().putLabels(BackupLabels.COMMAND, "dump");
+            spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP_COMMAND.key(), "dump");
         });
         run(backUp());
         assertThat(operation("a").getJob().getJob().getDumpsList()).hasSize(1);
@@ -281,7 +281,7 @@ final class VolumeJobsTest {
     }
 
     private void stopForBackup() {
-        label(BackupLabels.MODE, "stop");
+        label(SkepLabel.BACKUP.key(), "stop");
         run(backUp());
         report(operation("a"), State.READY);
         assertThat(operation("a").getJob().getJob().getPhase()).isEqualTo(Phase.STOPPING);

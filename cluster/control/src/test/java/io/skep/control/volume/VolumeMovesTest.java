@@ -2,11 +2,11 @@ package io.skep.control.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.Explanation;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -53,7 +53,7 @@ final class VolumeMovesTest {
         node.getDescriptionBuilder()
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node;
     }
 

@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.RouteTable;
@@ -29,11 +30,8 @@ import org.jspecify.annotations.Nullable;
  * ports, a name label or a proxy route. No other service data leaves the managers.
  */
 final class LanDnsNames {
-    /** The service or container label that lists additional DNS names. */
-    static final String LABEL = "io.skep.name";
 
     private static final String STACK = "com.docker.stack.namespace";
-    private static final String WITHOUT_EXECUTOR = "io.skep.without-executor";
 
     private LanDnsNames() {}
 
@@ -136,14 +134,16 @@ final class LanDnsNames {
                 .setName(description.getHostname())
                 .addAllAddresses(addresses)
                 .setReady(node.getStatus().getState() == NodeStatus.State.READY)
-                .setPublishesPorts(!description.getEngine().containsLabels(WITHOUT_EXECUTOR))
+                .setPublishesPorts(!description.getEngine().containsLabels(SkepLabel.WITHOUT_EXECUTOR.key()))
                 .setAnswersNames(description.getAnswersNames())
                 .build();
     }
 
     private static List<String> labelNames(ServiceSpec spec) {
         String written = spec.getAnnotations()
-                .getLabelsOrDefault(LABEL, spec.getTask().getContainer().getLabelsOrDefault(LABEL, ""));
+                .getLabelsOrDefault(
+                        SkepLabel.NAME.key(),
+                        spec.getTask().getContainer().getLabelsOrDefault(SkepLabel.NAME.key(), ""));
         List<String> names = new ArrayList<>();
         for (String name : written.split("[,\\s]+", -1)) {
             if (!name.isEmpty()) {

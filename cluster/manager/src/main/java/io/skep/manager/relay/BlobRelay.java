@@ -7,6 +7,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.rpc.Causes;
@@ -61,7 +62,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(BlobRelay.class);
-    private static final String REGISTRY_LABEL = "io.skep.registry";
     private static final int NODES_MAX = 64;
     private static final int HOLDERS_REMEMBERED_MAX = 256;
     private static final Duration SEARCH_MAX = Duration.ofSeconds(2);
@@ -265,7 +265,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
                 && (!cluster.getAccess().getEnabled()
                         || node.getSpec()
                                 .getAnnotations()
-                                .getLabelsOrDefault(REGISTRY_LABEL, "")
+                                .getLabelsOrDefault(SkepLabel.REGISTRY.key(), "")
                                 .equals("push"));
     }
 

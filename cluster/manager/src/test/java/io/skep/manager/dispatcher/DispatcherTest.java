@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.skep.common.label.SkepLabel;
 import io.skep.manager.Eventually;
 import io.skep.manager.FakeDockerWorker;
 import io.skep.manager.FakeDockerWorker.Received;
@@ -146,7 +147,7 @@ class DispatcherTest {
         spec.getAnnotationsBuilder()
                 .setName(name)
                 .putLabels("com.docker.stack.namespace", "blog")
-                .putLabels(LanDnsNames.LABEL, ownNames);
+                .putLabels(SkepLabel.NAME.key(), ownNames);
         manager.execute(TestCluster.command()
                 .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec))
                 .build());

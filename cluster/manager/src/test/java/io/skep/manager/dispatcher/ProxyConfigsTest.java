@@ -2,7 +2,7 @@ package io.skep.manager.dispatcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.model.NodeCapabilities;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -75,7 +75,7 @@ final class ProxyConfigsTest {
                 .addAddresses("192.0.2." + level)
                 .setFeatureLevel(level)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "test");
+                .putLabels(SkepLabel.VERSION.key(), "test");
         return transaction.put(Kind.NODE, node.build());
     }
 

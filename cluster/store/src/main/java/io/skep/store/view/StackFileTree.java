@@ -1,6 +1,7 @@
 package io.skep.store.view;
 
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Config;
@@ -19,8 +20,6 @@ import java.util.TreeSet;
 
 /** A shipped file tree of a stack. The static methods find those that a cluster state refers to. */
 public record StackFileTree(String stack, String digest) {
-    /** The label of a config that keeps a comma-separated list of trees from being removed. */
-    public static final String KEEP_LABEL = "io.skep.files.keep";
 
     private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final Comparator<StackFileTree> ORDER =
@@ -53,7 +52,9 @@ public record StackFileTree(String stack, String digest) {
         }
         for (Config config : state.configs().values()) {
             Annotations annotations = config.getSpec().getAnnotations();
-            for (String digest : annotations.getLabelsOrDefault(KEEP_LABEL, "").split(",", -1)) {
+            for (String digest : annotations
+                    .getLabelsOrDefault(SkepLabel.FILES_KEEP.key(), "")
+                    .split(",", -1)) {
                 add(trees, annotations, digest);
             }
         }
@@ -68,7 +69,7 @@ public record StackFileTree(String stack, String digest) {
                 add(
                         trees,
                         service.getSpec().getAnnotations(),
-                        mount.getVolumeOptions().getLabelsOrDefault(ShippedFiles.TREE, ""));
+                        mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.FILES.key(), ""));
             }
         }
         return trees;

@@ -6,6 +6,7 @@ import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.common.Timings.Operation;
+import io.skep.common.label.SkepLabel;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.ContainerdTasks.Exit;
 import io.skep.containerd.tasktypes.Process;
@@ -67,8 +68,6 @@ import org.slf4j.LoggerFactory;
  * serialized. Waiting for an exit does not hold the lock.
  */
 public final class Container implements CommitSource {
-    /** Marks the container of a build step. */
-    public static final String BUILD_LABEL = "io.skep.build";
 
     private static final Logger LOG = LoggerFactory.getLogger(Container.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
@@ -1265,7 +1264,7 @@ public final class Container implements CommitSource {
 
     public boolean isBuildStep() {
         // Any client can set the label, but only a step has no image.
-        return record.getImageId().isEmpty() && record.getConfig().containsLabels(BUILD_LABEL);
+        return record.getImageId().isEmpty() && record.getConfig().containsLabels(SkepLabel.BUILD.key());
     }
 
     @Override

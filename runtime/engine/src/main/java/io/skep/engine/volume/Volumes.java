@@ -3,6 +3,7 @@ package io.skep.engine.volume;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;
@@ -282,7 +283,7 @@ public final class Volumes {
 
     private Volume.Builder toVolume(CreateVolume request) {
         boolean labelledShared =
-                request.getLabelsOrDefault(SharedVolumeTerms.LABEL, "").equals(SharedVolumeTerms.SHARED);
+                request.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(SharedVolumeTerms.SHARED);
         return Volume.newBuilder()
                 .setName(request.getName())
                 .setScope(labelledShared ? SharedDriver.SCOPE : "local")

@@ -3,6 +3,7 @@ package io.skep.engine.workspace;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.common.Times;
+import io.skep.common.label.SkepLabel;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;
@@ -38,7 +39,7 @@ public final class LayerCache {
     private static final int RECENT_MAX = 200;
     private static final int DESCRIPTION_LENGTH_MAX = 200;
     private static final String PREFIX = "skep-layer-";
-    private static final String LABEL = "io.skep/layer.";
+    private static final String LABEL = SkepLabel.CACHED_LAYER.key();
 
     private final Containerd containerd;
     private final LayerStore layers;

@@ -1,6 +1,7 @@
 package io.skep.engine.workspace;
 
 import io.skep.common.OutputStreamKind;
+import io.skep.common.label.SkepLabel;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerAttachment;
@@ -66,7 +67,7 @@ final class StepContainers {
             ProcessOutput.Listener listener)
             throws IOException, InterruptedException {
         CreateContainer marked = request.toBuilder()
-                .setConfig(request.getConfig().toBuilder().putLabels(Container.BUILD_LABEL, build))
+                .setConfig(request.getConfig().toBuilder().putLabels(SkepLabel.BUILD.key(), build))
                 .build();
 
         Container container = uninterruptibly(() -> containers.create(

@@ -12,6 +12,7 @@ import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
 import io.skep.control.image.WatchedService;
@@ -205,7 +206,7 @@ public final class ServiceEndpoints {
         }
         warnings.add("service " + watched.name() + " keeps the image " + UpdatedImages.shortName(watched.image())
                 + ", because the requested one is older or was rolled back; to deploy it anyway, remove the label "
-                + UpdatedImages.LABEL);
+                + SkepLabel.UPDATE.key());
         ServiceSpec.Builder kept = spec.toBuilder();
         kept.getTaskBuilder().getContainerBuilder().setImage(watched.image());
         return kept.build();

@@ -2,6 +2,7 @@ package io.skep.api.volume;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
@@ -136,7 +137,7 @@ public final class VolumeSurveyor {
                         .setNodeId(inventory.node().getId())
                         .setCreatedAt(volume.getCreatedAt())
                         .setExempt(volume.getExternal()
-                                || volume.getLabelsOrDefault(NamedMount.LABEL, "")
+                                || volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "")
                                         .equals(NamedMount.EPHEMERAL)));
             }
         }

@@ -7,7 +7,7 @@ import io.skep.api.http.Router;
 import io.skep.common.Digests;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTreeWriter;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.Annotations;
@@ -82,7 +82,7 @@ record TestTree(String stack, List<String> parts) {
                 .addMountsBuilder()
                 .setType(Mount.Type.VOLUME)
                 .getVolumeOptionsBuilder()
-                .putLabels(ShippedFiles.TREE, id().digest());
+                .putLabels(SkepLabel.FILES.key(), id().digest());
         return spec.build();
     }
 
@@ -93,7 +93,7 @@ record TestTree(String stack, List<String> parts) {
                 .setCreateConfig(CreateConfigRequest.newBuilder()
                         .setSpec(ConfigSpec.newBuilder()
                                 .setAnnotations(annotations(stack + "_" + parts.getLast())
-                                        .putLabels(StackFileTree.KEEP_LABEL, digest("absent") + "," + id().digest()))
+                                        .putLabels(SkepLabel.FILES_KEEP.key(), digest("absent") + "," + id().digest()))
                                 .setData(ByteString.copyFromUtf8("x"))))
                 .build();
     }

@@ -11,8 +11,8 @@ import io.skep.api.Routes;
 import io.skep.api.http.Reply;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.node.SwarmNode.LocalState;
 import io.skep.node.SwarmNode.Status;
 import io.skep.store.FeatureLevel;
@@ -66,7 +66,7 @@ class StatusEndpointsTest {
         Node.Builder added = Node.newBuilder().setId(name + "-id");
         added.getStatusBuilder().setState(NodeStatus.State.READY);
         added.getDescriptionBuilder().setHostname(name).setFeatureLevel(FeatureLevel.CURRENT);
-        added.getDescriptionBuilder().getEngineBuilder().putLabels(NodeCapabilities.LABEL, "1");
+        added.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         edit.accept(added);
         cluster.submit(transaction -> transaction.put(Kind.NODE, added.build()));
     }

@@ -1,7 +1,7 @@
 package io.skep.backup.adopt;
 
 import io.skep.common.Times;
-import io.skep.control.cluster.NetworkKeyRotator;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -62,7 +62,7 @@ public final class AdoptedCluster {
         cluster.getSpecBuilder()
                 .getAnnotationsBuilder()
                 .putLabels(
-                        NetworkKeyRotator.KEEP_UNTIL_LABEL,
+                        SkepLabel.KEEP_NETWORK_KEYS_UNTIL.key(),
                         now.plus(UNDO_PERIOD).truncatedTo(ChronoUnit.SECONDS).toString());
         transaction.put(Kind.CLUSTER, cluster.build());
         return transaction.commit();

@@ -2,7 +2,7 @@ package io.skep.backup.mount;
 
 import io.skep.backup.mount.MountStatus.Protection;
 import io.skep.common.ShellWords;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
@@ -64,7 +64,8 @@ public final class MountCoverage {
                                 + " starts without it. It stays on node "
                                 + VolumeRecords.nodeName(state, task.getNodeId())
                                 + " until the old task leaves the history; save it with: skep volume export "
-                                + volume.getName() + " DIR. The label " + BackupMounts.LABEL + " keeps such a volume"))
+                                + volume.getName() + " DIR. The label " + SkepLabel.BACKUP_MOUNTS.key()
+                                + " keeps such a volume"))
                 .limit(WARNINGS_MAX)
                 .toList();
     }
@@ -226,7 +227,7 @@ public final class MountCoverage {
 
     /** Adds a mount without a volume record if its options say that it needs no backup. */
     private boolean addIfSettled(Mount mount, String source) {
-        if (mount.getReadonly() && mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
+        if (mount.getReadonly() && mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key())) {
             add(mount.getTarget(), "shipped files", Protection.NOT_DATA, "read-only; saved by the step files");
         } else if (mount.getReadonly()) {
             add(mount.getTarget(), source, Protection.NOT_DATA, "read-only");

@@ -1,6 +1,7 @@
 package io.skep.backup.mount;
 
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
@@ -40,7 +41,7 @@ final class MountHints {
     Hint declareDisposable(String target) {
         return addToLabel(
                 "if the data is disposable or backed up elsewhere, say so",
-                BackupLabels.DISPOSABLE,
+                SkepLabel.BACKUP_DISPOSABLE.key(),
                 BackupLabels.disposableTargets(service.getSpec()),
                 target);
     }
@@ -84,7 +85,10 @@ final class MountHints {
 
     private Hint listForBackup(String text, String target) {
         return addToLabel(
-                text, BackupMounts.LABEL, BackupMounts.targets(service.getSpec().getAnnotations()), target);
+                text,
+                SkepLabel.BACKUP_MOUNTS.key(),
+                BackupMounts.targets(service.getSpec().getAnnotations()),
+                target);
     }
 
     private Hint addToLabel(String text, String label, List<String> listed, String target) {

@@ -1,8 +1,8 @@
 package io.skep.simulation.cluster;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlLoop;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.simulation.environment.LogCapture;
@@ -172,7 +172,7 @@ final class SafeUpdateSimulation {
                 .setHostname(id)
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "1");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 

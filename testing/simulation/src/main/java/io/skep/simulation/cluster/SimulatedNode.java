@@ -10,7 +10,7 @@ import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.common.NodeCondition;
 import io.skep.common.SharedVolumeTerms;
-import io.skep.control.model.NodeCapabilities;
+import io.skep.common.label.SkepLabel;
 import io.skep.manager.ControlPlane;
 import io.skep.manager.ManagerSettings.Start;
 import io.skep.manager.rpc.ManagerEnvironment;
@@ -440,7 +440,7 @@ final class SimulatedNode {
                 .setResources(Resources.newBuilder().setNanoCpus(4_000_000_000L).setMemoryBytes(8L << 30))
                 .setEngine(EngineDescription.newBuilder()
                         .setEngineVersion("28.0.0")
-                        .putLabels(NodeCapabilities.LABEL, "1")
+                        .putLabels(SkepLabel.VERSION.key(), "1")
                         .addPlugins(PluginDescription.newBuilder()
                                 .setType("Network")
                                 .setName("overlay"))

@@ -1,7 +1,7 @@
 package io.skep.simulation.workload;
 
 import com.google.protobuf.ByteString;
-import io.skep.control.orchestrator.MoveLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Annotations;
@@ -74,7 +74,8 @@ public final class ChangeWorkload {
             Annotations.Builder service =
                     command.getCreateServiceBuilder().getSpecBuilder().getAnnotationsBuilder();
             service.putLabels(
-                    MoveLabels.DRAIN_TIMEOUT, Math.floorMod(service.getName().hashCode(), 5) * 6 + "s");
+                    SkepLabel.DRAIN_TIMEOUT.key(),
+                    Math.floorMod(service.getName().hashCode(), 5) * 6 + "s");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.skep.simulation.workload;
 
 import io.skep.common.SharedVolumeTerms;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.volume.NamedMount;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;
@@ -74,9 +75,9 @@ public final class VolumeWorkload {
                 .setTarget(target)
                 .setReadonly(random.nextInt(8) == 0);
         if (shared) {
-            mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, SharedVolumeTerms.SHARED);
+            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), SharedVolumeTerms.SHARED);
         } else if (random.nextInt(4) == 0) {
-            mount.getVolumeOptionsBuilder().putLabels(NamedMount.LABEL, NamedMount.PINNED);
+            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
         }
         if (spec.hasReplicated() && !perSlot && random.nextInt(4) > 0) {
             spec.getReplicatedBuilder().setReplicas(1);

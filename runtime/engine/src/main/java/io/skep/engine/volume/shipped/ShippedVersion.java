@@ -1,8 +1,8 @@
 package io.skep.engine.volume.shipped;
 
 import io.skep.common.EngineException;
-import io.skep.common.SharedVolumeTerms;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -19,17 +19,17 @@ public record ShippedVersion(String tree, @Nullable String seed, long overwrite)
         if (trees.isEmpty()) {
             return null;
         }
-        String overwrite = labels.getOrDefault(ShippedFiles.OVERWRITE, "0");
+        String overwrite = labels.getOrDefault(SkepLabel.FILES_OVERWRITE.key(), "0");
         if (!trees.stream().allMatch(ShippedFiles::isDigest) || !overwrite.matches("[0-9]{1,18}")) {
-            throw EngineException.invalid("invalid volume label " + ShippedFiles.TREE
+            throw EngineException.invalid("invalid volume label " + SkepLabel.FILES.key()
                     + ": expected the values that \"skep stack deploy\" sets; deploy the stack again");
         }
-        return new ShippedVersion(trees.getLast(), labels.get(ShippedFiles.SEED), Long.parseLong(overwrite));
+        return new ShippedVersion(trees.getLast(), labels.get(SkepLabel.FILES_SEED.key()), Long.parseLong(overwrite));
     }
 
     /** Returns whether labels are those of a volume that only caches a read-only tree. */
     public static boolean isCache(Map<String, String> labels) {
-        return labels.containsKey(ShippedFiles.TREE) && "ephemeral".equals(labels.get(SharedVolumeTerms.LABEL));
+        return labels.containsKey(SkepLabel.FILES.key()) && "ephemeral".equals(labels.get(SkepLabel.VOLUME.key()));
     }
 
     /** Returns the seed, if there is one, and the tree. */

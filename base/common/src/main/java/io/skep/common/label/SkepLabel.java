@@ -1,0 +1,626 @@
+package io.skep.common.label;
+
+import static io.skep.common.label.LabelAccess.ADMIN;
+import static io.skep.common.label.LabelAccess.OPERATOR;
+import static io.skep.common.label.LabelAccess.SCOPE;
+import static io.skep.common.label.LabelAccess.grant;
+import static io.skep.common.label.LabelTarget.BLOB;
+import static io.skep.common.label.LabelTarget.CONFIG;
+import static io.skep.common.label.LabelTarget.CONTAINER;
+import static io.skep.common.label.LabelTarget.ENGINE;
+import static io.skep.common.label.LabelTarget.IMAGE;
+import static io.skep.common.label.LabelTarget.LEASE;
+import static io.skep.common.label.LabelTarget.NETWORK;
+import static io.skep.common.label.LabelTarget.NODE;
+import static io.skep.common.label.LabelTarget.SECRET;
+import static io.skep.common.label.LabelTarget.SERVICE;
+import static io.skep.common.label.LabelTarget.SNAPSHOT;
+import static io.skep.common.label.LabelTarget.SWARM;
+import static io.skep.common.label.SkepLabel.Origin.SKEP;
+import static io.skep.common.label.SkepLabel.Origin.USER;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A label that has a meaning to Skep. This table is the single source for the keys, the spelling check, the feature
+ * levels, the access rules and docs/reference/labels.md.
+ *
+ * <p>The columns are the key, the objects that have it, who sets it, its {@link #level}, what an operator needs, its
+ * value and its effect. The last two are Markdown. Where a message can name one of several labels, it names the first.
+ */
+@SuppressWarnings("ImmutableEnumChecker")
+public enum SkepLabel {
+    ALIASES(
+            "io.skep.aliases",
+            List.of(SERVICE),
+            USER,
+            5,
+            OPERATOR,
+            "up to 32 names, separated by commas",
+            "more [DNS names](../guides/ports-and-names.md#names-of-a-service) on the service's networks; a"
+                    + " change restarts nothing"),
+    NAME(
+            "io.skep.name",
+            List.of(SERVICE, CONTAINER),
+            USER,
+            0,
+            grant("name"),
+            "names, separated by commas or spaces",
+            "extra names in the [LAN DNS](../guides/lan-dns.md)"),
+
+    // Updates and moves
+    UPDATE(
+            "io.skep.update",
+            List.of(SERVICE),
+            USER,
+            5,
+            OPERATOR,
+            "`notify`, `digest`, `patch`, `minor`",
+            "reports or installs [newer images](../guides/image-updates.md)"),
+    UPDATE_WINDOW(
+            "io.skep.update.window",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "such as `Sat,Sun 02:00-05:00`; default `always`",
+            "when an update may start"),
+    UPDATE_TIME_ZONE(
+            "io.skep.update.timezone",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "an IANA time zone; default `UTC`",
+            "the time zone of the window"),
+    UPDATE_MIN_AGE(
+            "io.skep.update.min-age",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "a duration such as `3d`",
+            "how long a new image must have been known"),
+    UPDATE_INTERVAL(
+            "io.skep.update.interval",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "at least `1m`; default `1h`",
+            "the time between checks"),
+    SAFE_UPDATE(
+            "io.skep.safe-update",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "`rolling`",
+            "[safe updates](../guides/safe-updates.md#update-without-downtime) of its stack roll, without a"
+                    + " copy of the data"),
+    DRAIN_TIMEOUT(
+            "io.skep.drain-timeout",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "a duration; default `5m`",
+            "how long a `start-first` task on a [drained node](../guides/rebalancing.md#drain-a-node) waits"
+                    + " for its replacement"),
+    REBALANCE(
+            "io.skep.rebalance",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "`true`, `false`",
+            "a [rebalance](../guides/rebalancing.md) moves its tasks despite local data, or never"),
+    ROTATE(
+            "io.skep.rotate",
+            List.of(SECRET, CONFIG),
+            USER,
+            0,
+            OPERATOR,
+            "`true`, `false`",
+            "`docker stack deploy` [creates a version](../guides/secrets.md#versions-and-the-docker-cli) when"
+                    + " the file has changed"),
+
+    // The data of a service
+    VOLUMES(
+            "io.skep.volumes",
+            List.of(SERVICE),
+            USER,
+            5,
+            OPERATOR,
+            "`keep`",
+            "[pins its named and anonymous volumes](../guides/stack-data.md) under either policy"),
+    VOLUMES_COMMON(
+            "io.skep.volumes.common",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "volume names, separated by commas",
+            "with `keep`: pins these even if the service only reads them or has several replicas"),
+    BINDS(
+            "io.skep.binds",
+            List.of(SERVICE),
+            USER,
+            5,
+            OPERATOR,
+            "`locate`",
+            "its tasks [go to nodes that have their bind sources](../guides/stack-data.md#absolute-bind-mounts)"),
+    BINDS_CREATE(
+            "io.skep.binds.create",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "paths, separated by commas",
+            "with `locate`: these are created if no node has them"),
+    BINDS_NEAR(
+            "io.skep.binds.near",
+            List.of(SERVICE),
+            USER,
+            0,
+            grant("mount"),
+            "paths, separated by commas",
+            "with `locate`: prefers the nodes that have most of these"),
+    BACKUP(
+            "io.skep.backup",
+            List.of(SERVICE, LabelTarget.VOLUME),
+            USER,
+            0,
+            OPERATOR,
+            "`pause`, `stop`, `live`, `off`",
+            "how a volume is [backed up](../operations/volume-backups.md#consistency); the volume's label wins"),
+    BACKUP_COMMAND(
+            "io.skep.backup.command",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "a shell command",
+            "runs in the container before each backup of its volumes"),
+    BACKUP_DISPOSABLE(
+            "io.skep.backup.disposable",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "mount targets, separated by commas",
+            "these mounts are not reported as"
+                    + " [unprotected](../operations/volume-backups.md#what-is-backed-up), and safe updates do not copy them"),
+    BACKUP_MOUNTS(
+            "io.skep.backup.mounts",
+            List.of(SERVICE),
+            USER,
+            5,
+            OPERATOR,
+            "mount targets, separated by commas",
+            "pins and [backs up](../operations/volume-backups.md#binds-and-the-volumes-of-an-image) these"
+                    + " binds and anonymous or image volumes"),
+    FILES(
+            "io.skep.files",
+            List.of(LabelTarget.VOLUME),
+            SKEP,
+            5,
+            SCOPE,
+            "a digest",
+            "the tree of [shipped files](../guides/project-files.md) that belongs to the service's version"),
+    FILES_SEED(
+            "io.skep.files.seed",
+            List.of(LabelTarget.VOLUME),
+            SKEP,
+            0,
+            OPERATOR,
+            "a digest",
+            "the tree that fills a writable volume while it is empty"),
+    FILES_OVERWRITE(
+            "io.skep.files.overwrite",
+            List.of(LabelTarget.VOLUME),
+            SKEP,
+            0,
+            OPERATOR,
+            "the counter of `--overwrite`",
+            "each higher value writes both trees over the volume's files once"),
+
+    // Container options. The grant "device" names generic resources, and stored ones must not gain a meaning.
+    DEVICES(
+            "io.skep.devices",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("host-device"),
+            "`/dev/PATH[:CONTAINER_PATH][:rwm]` or CDI names, separated by commas",
+            "passes [devices](../guides/devices.md) to the tasks, and places them on nodes that have them"),
+    GPUS(
+            "io.skep.gpus",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("gpus"),
+            "`all`, or a number",
+            "passes [GPUs](../guides/devices.md#cdi-and-gpus) to the tasks, and places them on nodes that have"
+                    + " them"),
+    PRIVILEGED(
+            "io.skep.privileged",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("privileged"),
+            "`true`, `false`",
+            "like `docker run --privileged`"),
+    SHM_SIZE(
+            "io.skep.shm-size",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("shm-size"),
+            "a size such as `256m`",
+            "like `docker run --shm-size`"),
+    SECURITY_OPT(
+            "io.skep.security-opt",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("security-opt"),
+            "see [container options](../guides/devices.md)",
+            "like `docker run --security-opt`"),
+    GROUP_ADD(
+            "io.skep.group-add",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("group-add"),
+            "group names or IDs, separated by commas",
+            "like `docker run --group-add`"),
+    PID("io.skep.pid", List.of(SERVICE), USER, 4, grant("pid"), "`host`", "like `docker run --pid`"),
+    IPC(
+            "io.skep.ipc",
+            List.of(SERVICE),
+            USER,
+            4,
+            grant("ipc"),
+            "`host`, `private`, `shareable`, `none`",
+            "like `docker run --ipc`"),
+
+    // Single volumes
+    VOLUME(
+            "io.skep.volume",
+            List.of(LabelTarget.VOLUME),
+            USER,
+            4,
+            OPERATOR,
+            "`pinned`, `ephemeral`, `shared`",
+            "overrides the [volume policy](../guides/volumes.md#pin-volumes); `shared` puts it on the [cluster"
+                    + " file system](../guides/shared-volumes.md)"),
+    VOLUME_WRITERS(
+            "io.skep.volume.writers",
+            List.of(LabelTarget.VOLUME),
+            USER,
+            0,
+            OPERATOR,
+            "`one`, `many`",
+            "whether [a second task that writes to it"
+                    + " waits](../guides/volumes.md#one-database-server-per-directory); by default it does for"
+                    + " PostgreSQL and Redis"),
+    VOLUME_ANONYMOUS(
+            "io.skep.volume.anonymous",
+            List.of(LabelTarget.VOLUME),
+            SKEP,
+            0,
+            ADMIN,
+            "`kept`",
+            "tells a node that the manager has named an anonymous volume"),
+
+    // When tasks start
+    SCHEDULE(
+            "io.skep.schedule",
+            List.of(SERVICE),
+            USER,
+            4,
+            OPERATOR,
+            "a cron expression",
+            "runs a job on that [schedule](../guides/scheduled-jobs.md)"),
+    SCHEDULE_TIME_ZONE(
+            "io.skep.schedule.timezone",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "an IANA time zone; default `UTC`",
+            "the time zone of the schedule"),
+    SCHEDULE_OVERLAP(
+            "io.skep.schedule.overlap",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "`skip` (default), `queue`, `replace`",
+            "what a scheduled time does during a run"),
+    SCHEDULE_TIMEOUT(
+            "io.skep.schedule.timeout",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "a duration such as `1h30m`",
+            "stops a run that takes longer"),
+    SCHEDULE_HISTORY(
+            "io.skep.schedule.history",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "up to 100; default 10",
+            "the number of runs that are kept"),
+    DEPENDS_ON(
+            "io.skep.depends-on",
+            List.of(SERVICE),
+            USER,
+            4,
+            SCOPE,
+            "`SERVICE[:CONDITION][?]`, separated by commas",
+            "tasks wait for [those services](../guides/start-order.md)"),
+
+    // Networks and the proxy
+    PORTS(
+            "io.skep.ports",
+            List.of(SERVICE),
+            USER,
+            5,
+            grant("port"),
+            "`ADDRESS:PUBLISHED:TARGET[/udp]`, separated by commas",
+            "[publishes ports on one address](../guides/ports-and-names.md#publish-a-port-on-one-address)"),
+    NETWORK_MODE(
+            "io.skep.network-mode",
+            List.of(SERVICE),
+            USER,
+            5,
+            SCOPE,
+            "`service:NAME`, `none`",
+            "a [network mode](../guides/network-modes.md)"),
+    ADDRESSES(
+            "io.skep.addresses",
+            List.of(SERVICE),
+            USER,
+            5,
+            SCOPE,
+            "`NETWORK=IP`, separated by commas",
+            "the [fixed addresses](../guides/network-modes.md) of a single replica"),
+    RESERVED(
+            "io.skep.reserved",
+            List.of(NETWORK),
+            USER,
+            0,
+            OPERATOR,
+            "addresses, separated by commas",
+            "only tasks that ask for them get them"),
+    PROXY_HOST(
+            "io.skep.proxy.host",
+            List.of(SERVICE),
+            USER,
+            0,
+            grant("name"),
+            "up to 100 DNS names, separated by commas or spaces",
+            "serves it over [HTTPS](../guides/https.md) at these names"),
+    PROXY_PORT(
+            "io.skep.proxy.port",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "the container's HTTP port",
+            "the proxy connects to it; optional if the service publishes one TCP port"),
+    PROXY_PATH(
+            "io.skep.proxy.path",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "a prefix such as `/api`",
+            "the service gets only the requests below it"),
+    PROXY_ACCESS(
+            "io.skep.proxy.access",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "`lan`, `public`",
+            "[which clients are accepted](../guides/https.md#lan-and-public-names)"),
+    PROXY_CERTIFICATE(
+            "io.skep.proxy.certificate",
+            List.of(SECRET),
+            USER,
+            0,
+            OPERATOR,
+            "names, separated by commas",
+            "the secret is [your own certificate](../guides/https-certificates.md) for these names"),
+
+    // Nodes and the cluster
+    REGISTRY(
+            "io.skep.registry",
+            List.of(NODE),
+            USER,
+            0,
+            ADMIN,
+            "`pull`, `push`",
+            "the worker may pull every image of the [cluster registry](../guides/registry.md), or also push"),
+    VERSION(
+            "io.skep.version",
+            List.of(ENGINE),
+            SKEP,
+            0,
+            ADMIN,
+            "the Skep version",
+            "tells Skep nodes from Docker Engines"),
+    WITHOUT_EXECUTOR(
+            "io.skep.without-executor",
+            List.of(ENGINE),
+            SKEP,
+            0,
+            ADMIN,
+            "the reason",
+            "the node cannot run containers"),
+    CLUSTER_LABELS(
+            "io.skep.cluster.labels",
+            List.of(NODE),
+            SKEP,
+            0,
+            ADMIN,
+            "label keys",
+            "the labels that came from `cluster.yaml`"),
+    CLUSTER_HEARTBEAT(
+            "io.skep.cluster.heartbeat",
+            List.of(SWARM),
+            SKEP,
+            0,
+            ADMIN,
+            "nanoseconds",
+            "the heartbeat period to restore, while `skep cluster apply` restarts nodes; it outlasts an interrupted"
+                    + " run"),
+    CLUSTER_PROBE(
+            "io.skep.cluster.probe",
+            List.of(SERVICE, NETWORK),
+            SKEP,
+            0,
+            OPERATOR,
+            "empty",
+            "a temporary object with which `skep cluster apply` tests the cluster"),
+    KEEP_NETWORK_KEYS_UNTIL(
+            "io.skep.keep-network-keys-until",
+            List.of(SWARM),
+            SKEP,
+            0,
+            ADMIN,
+            "a time",
+            "the network keys of an [adopted](../getting-started/migrating-from-swarm.md#undo) swarm are not"
+                    + " rotated before it"),
+
+    // Builds and deployments
+    BUILD("io.skep.build", List.of(CONTAINER), SKEP, 0, OPERATOR, "the build's ID", "the container runs a build step"),
+    BUILT_FROM(
+            "io.skep.built-from",
+            List.of(SERVICE),
+            SKEP,
+            0,
+            OPERATOR,
+            "the digests of the build's inputs and of its image",
+            "a [followed stack builds](../guides/git-secrets-and-builds.md#build-images) the image again only"
+                    + " if the inputs change"),
+    DEPLOY_UNFINISHED(
+            "io.skep.deploy.unfinished",
+            List.of(CONFIG),
+            SKEP,
+            0,
+            OPERATOR,
+            "`true`",
+            "the deployment has neither succeeded nor been rolled back, so the next one extends this rollback"
+                    + " record"),
+    FILES_KEEP(
+            "io.skep.files.keep",
+            List.of(CONFIG),
+            SKEP,
+            0,
+            OPERATOR,
+            "digests",
+            "the trees that the managers keep for a rollback"),
+    VERSIONS_KEEP(
+            "io.skep.versions.keep",
+            List.of(CONFIG),
+            SKEP,
+            0,
+            OPERATOR,
+            "IDs",
+            "the old versions of secrets and configs that the managers keep for a rollback"),
+
+    // In containerd and in build caches
+    PRIVATE_BLOB("io.skep.private/", BLOB, "pulled with credentials; shared only with a pull that has the same ones"),
+    REGISTRY_BLOB("io.skep.registry/", BLOB, "belongs to that repository of the cluster registry"),
+    REGISTRY_LEASE("io.skep/registry", LEASE, "holds a manifest of the cluster registry"),
+    LEASE_PURPOSE("io.skep/purpose", LEASE, "identifies the operation that the lease is for"),
+    CACHED_LAYER("io.skep/layer.", LEASE, "describes a build cache entry"),
+    SYNCED("io.skep/synced", SNAPSHOT, "the unpacked layer was synced to disk"),
+    BUILD_STEPS("io.skep.build.steps", IMAGE, "a field of the configuration that maps build cache keys to layers");
+
+    /** The start of all keys, except for some {@link Origin#INTERNAL} ones. */
+    public static final String PREFIX = "io.skep.";
+
+    /** Who sets a label. */
+    public enum Origin {
+        USER,
+        SKEP,
+        /** Skep, outside the API. A key that ends with a separator is a prefix. */
+        INTERNAL
+    }
+
+    private final String key;
+    private final List<LabelTarget> targets;
+    private final Origin origin;
+    private final int level;
+    private final LabelAccess access;
+    final String value;
+    final String effect;
+
+    SkepLabel(String key, LabelTarget target, String effect) {
+        this(key, List.of(target), Origin.INTERNAL, 0, ADMIN, "", effect);
+    }
+
+    SkepLabel(
+            String key,
+            List<LabelTarget> targets,
+            Origin origin,
+            int level,
+            LabelAccess access,
+            String value,
+            String effect) {
+        this.key = key;
+        this.targets = targets;
+        this.origin = origin;
+        this.level = level;
+        this.access = access;
+        this.value = value;
+        this.effect = effect;
+    }
+
+    /** Returns the labels of a type of object. */
+    public static List<SkepLabel> on(LabelTarget target) {
+        return Stream.of(values())
+                .filter(label -> label.targets.contains(target))
+                .toList();
+    }
+
+    /** Returns the keys of the service labels that start with a prefix. */
+    public static List<String> serviceKeys(String prefix) {
+        return on(SERVICE).stream()
+                .map(SkepLabel::key)
+                .filter(key -> key.startsWith(prefix))
+                .toList();
+    }
+
+    public String key() {
+        return key;
+    }
+
+    public List<LabelTarget> targets() {
+        return targets;
+    }
+
+    public Origin origin() {
+        return origin;
+    }
+
+    /**
+     * Returns the feature level that all managers need before the label is accepted, or 0 if it needs none, or takes
+     * effect only through a label or a command that does.
+     */
+    public int level() {
+        return level;
+    }
+
+    public LabelAccess access() {
+        return access;
+    }
+}

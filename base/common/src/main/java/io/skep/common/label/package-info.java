@@ -1,0 +1,5 @@
+/** The table of Skep's labels. */
+@NullMarked
+package io.skep.common.label;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,177 @@
+package io.skep.control.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.common.label.LabelTarget;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestCluster;
+import io.skep.store.Kind;
+import io.skep.wire.Annotations;
+import io.skep.wire.Command;
+import io.skep.wire.Config;
+import io.skep.wire.Node;
+import io.skep.wire.Secret;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LabelSpellingTest {
+    private final TestCluster cluster =
+            new TestCluster(1, ControlFixtures.node("oak").build());
+
+    private @Nullable String set(String target, String key) {
+        Command.Builder command = LabelCommands.setting(target, Map.of(key, "x"));
+        if (command.hasUpdateNode()) {
+            command.getUpdateNodeBuilder()
+                    .setNodeVersion(cluster.node("oak").getMeta().getVersion());
+        }
+        return cluster.rejection(command);
+    }
+
+    private static String suggestion(String written, String meant) {
+        return "unknown label " + written + "; did you mean " + meant + "?";
+    }
+
+    @Test
+    void everyLabelThatUsersSetIsChecked() {
+        for (SkepLabel label : SkepLabel.values()) {
+            if (label.origin() == SkepLabel.Origin.USER) {
+                String key = label.key();
+                String doubled = key + key.charAt(key.length() - 1);
+                for (LabelTarget target : label.targets()) {
+                    assertThat(set(target.toString(), doubled)).isEqualTo(suggestion(doubled, key));
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "service, network_mode, network-mode",
+        "service, backup.comand, backup.command",
+        "service, alias, aliases",
+        "service, proxy.hots, proxy.host",
+        "service, proxy_host, proxy.host",
+        "service, update.min_age, update.min-age",
+        "service, date, update",
+        "service, schedule.zone, schedule.timezone",
+        "volume, Volume, volume",
+        "volume, volume.writer, volume.writers",
+        "secret, proxy.certificat, proxy.certificate",
+        "node, regsitry, registry"
+    })
+    void namesTheLabelThatWasMeant(String target, String written, String meant) {
+        assertThat(set(target, "io.skep." + written)).isEqualTo(suggestion("io.skep." + written, "io.skep." + meant));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "service, io.skep.team",
+        "service, io.skep.backup.owner",
+        "service, io.skep.proxy.comment",
+        "service, org.example.backup.comand",
+        // Near only to a label of another type of object, or to one that Skep sets.
+        "service, io.skep.rotated",
+        "service, io.skep.versions",
+        "service, io.skep.built-for",
+        "volume, io.skep.file",
+        "container, io.skep.schedule.note",
+        "network, io.skep.names",
+        "config, io.skep.port",
+        "node, io.skep.gpu",
+        // Spelled correctly, for another type of object.
+        "service, io.skep.volume"
+    })
+    void acceptsOtherLabels(String target, String key) {
+        assertThat(set(target, key)).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"service, backup.comand", "container, nam", "volume, volume.writer"})
+    void aStoredServiceKeepsItsMisspelledLabel(String target, String name) {
+        String key = "io.skep." + name;
+        ServiceSpec misspelled = LabelCommands.setting(target, Map.of(key, "x"))
+                .getCreateService()
+                .getSpec();
+        String id = cluster.create(ControlFixtures.service("web", 1).setSpec(misspelled))
+                .getId();
+
+        ServiceSpec.Builder scaled = misspelled.toBuilder();
+        scaled.getReplicatedBuilder().setReplicas(2);
+        assertThat(update(id, scaled.build())).isNull();
+        assertThat(cluster.service(id).getSpec()).isEqualTo(scaled.build());
+
+        assertThat(update(id, ControlFixtures.spec("web", 1).build())).isNull();
+        assertThat(update(id, misspelled)).startsWith("unknown label " + key);
+    }
+
+    private @Nullable String update(String id, ServiceSpec spec) {
+        Service service = cluster.service(id);
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateServiceBuilder()
+                .setServiceId(id)
+                .setServiceVersion(service.getMeta().getVersion())
+                .setSpec(spec);
+        return cluster.rejection(command);
+    }
+
+    @Test
+    void otherStoredObjectsKeepTheirMisspelledLabels() {
+        Annotations stored = ControlFixtures.name("old")
+                .putLabels("io.skep.rotat", "true")
+                .putLabels("io.skep.registy", "pull")
+                .build();
+        Secret.Builder secret = Secret.newBuilder().setId("secret");
+        secret.getSpecBuilder().setAnnotations(stored);
+        Config.Builder config = Config.newBuilder().setId("config");
+        config.getSpecBuilder().setAnnotations(stored);
+        cluster.change(transaction -> {
+            transaction.put(Kind.SECRET, secret.build());
+            transaction.put(Kind.CONFIG, config.build());
+        });
+        cluster.node("oak", node -> node.getSpecBuilder().setAnnotations(stored));
+
+        for (String target : new String[] {"secret", "config", "node"}) {
+            assertThat(relabel(target, stored.toBuilder().putLabels("team", "shop")))
+                    .isNull();
+            assertThat(relabel(
+                            target,
+                            stored.toBuilder().putLabels("io.skep.rotates", "x").putLabels("io.skep.Registry", "x")))
+                    .startsWith(
+                            target.equals("node")
+                                    ? "unknown label io.skep.Registry;"
+                                    : "unknown label io.skep.rotates;");
+        }
+    }
+
+    private @Nullable String relabel(String target, Annotations.Builder annotations) {
+        Secret secret = Objects.requireNonNull(cluster.state().secrets().get("secret"));
+        Config config = Objects.requireNonNull(cluster.state().configs().get("config"));
+        Node node = cluster.node("oak");
+        Command.Builder command = Command.newBuilder();
+        switch (target) {
+            case "secret" ->
+                command.getUpdateSecretBuilder()
+                        .setSecretId(secret.getId())
+                        .setSecretVersion(secret.getMeta().getVersion())
+                        .setSpec(secret.getSpec().toBuilder().setAnnotations(annotations));
+            case "config" ->
+                command.getUpdateConfigBuilder()
+                        .setConfigId(config.getId())
+                        .setConfigVersion(config.getMeta().getVersion())
+                        .setSpec(config.getSpec().toBuilder().setAnnotations(annotations));
+            default ->
+                command.getUpdateNodeBuilder()
+                        .setNodeId(node.getId())
+                        .setNodeVersion(node.getMeta().getVersion())
+                        .setSpec(node.getSpec().toBuilder().setAnnotations(annotations));
+        }
+        return cluster.rejection(command);
+    }
+}

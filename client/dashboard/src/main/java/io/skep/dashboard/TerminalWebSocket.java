@@ -147,7 +147,12 @@ final class TerminalWebSocket {
 
     /** Handles bytes that the browser sent after its upgrade request. */
     void received(byte[] buffer, int count) throws IOException {
-        incoming.writeInbound(Unpooled.copiedBuffer(buffer, 0, count));
+        try {
+            incoming.writeInbound(Unpooled.copiedBuffer(buffer, 0, count));
+        } finally {
+            // The decoder responds to an invalid frame with a close frame, which is not from the channel's allocator.
+            incoming.releaseOutbound();
+        }
         for (WebSocketFrame frame = incoming.readInbound(); frame != null; frame = incoming.readInbound()) {
             switch (frame) {
                 case PingWebSocketFrame ping ->

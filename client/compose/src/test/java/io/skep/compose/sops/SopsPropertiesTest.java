@@ -40,12 +40,15 @@ final class SopsPropertiesTest {
     private static final String MODIFIED = "2026-01-02T03:04:05Z";
     private static final String SECRET = "hunter22";
 
-    /** Each file has the text {@code data} and the number {@code port}. */
+    /**
+     * Each file has the text {@code data} and the number {@code port}. Lists have brackets, because SOPS cannot tell
+     * that a list of one item has lost its dash.
+     */
     enum Format {
         DOTENV("data=%s\nport=%s\nsops_age__list_0__map_enc=%s\nsops_lastmodified=%s\nsops_mac=%s\n"),
         JSON("{\"data\":\"%s\",\"port\":[\"%s\"],"
                 + "\"sops\":{\"age\":[{\"enc\":\"%s\"}],\"lastmodified\":\"%s\",\"mac\":\"%s\"}}"),
-        YAML("data: %s\nport:\n  - %s\nsops:\n  age:\n    - enc: \"%s\"\n  lastmodified: \"%s\"\n  mac: %s\n");
+        YAML("data: %s\nport: [\"%s\"]\nsops:\n  age:\n    - enc: \"%s\"\n  lastmodified: \"%s\"\n  mac: %s\n");
 
         private final String layout;
 

@@ -1,60 +1,34 @@
 package io.skep.common;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A thread for I/O that only the leader does: one run at a time, interrupted when leadership ends, with a pause after a
- * failure. The work must record its progress in the cluster state, from which the next leader continues.
+ * Work that a {@link LeaderRunner} wants done on a thread of its own. It may be interrupted at any time, so it must
+ * record its progress in the cluster state, from which the next leader continues.
  *
- * <p>Thread-safe.
+ * @param name names the thread and starts its log messages. Only one job of a name runs at a time
+ * @param retryDelay the time between a failure and the next run
+ * @param runsToCompletion whether a run continues when its runner no longer lists the job
  */
-public final class LeaderJob {
-    /** One run. */
+public record LeaderJob(String name, Duration retryDelay, boolean runsToCompletion, Work work) {
+    /** One run. An unchecked exception is a failure. */
     public interface Work {
-        void run() throws InterruptedException;
+        void run(Failures failures) throws InterruptedException;
     }
 
-    private final String name;
-    private final Duration pause;
-    private final InstantSource clock;
-    private final Consumer<RuntimeException> onFailure;
-    private @Nullable Thread running;
-    private volatile Instant failedAt = Instant.EPOCH;
-
-    public LeaderJob(String name, Duration pause, InstantSource clock, Consumer<RuntimeException> onFailure) {
-        this.name = name;
-        this.pause = pause;
-        this.clock = clock;
-        this.onFailure = onFailure;
+    /** Takes the failures that a run retries itself. Thread-safe. */
+    public interface Failures {
+        /** Logs and counts a failure, described as in "a step of stack shop failed". */
+        void report(String what, Throwable cause);
     }
 
-    /** Starts a run, unless one is in progress or has just failed. Does not block. */
-    public synchronized void start(Work work) {
-        boolean paused = Duration.between(failedAt, clock.instant()).abs().compareTo(pause) < 0;
-        if (!paused && (running == null || !running.isAlive())) {
-            running = Thread.ofPlatform().daemon().name(name).start(() -> run(work));
-        }
+    /** Returns a job that runs for as long as its runner lists it. */
+    public static LeaderJob loop(String name, Duration retryDelay, Work work) {
+        return new LeaderJob(name, retryDelay, false, work);
     }
 
-    private void run(Work work) {
-        try {
-            work.run();
-        } catch (InterruptedException _) {
-            // Cancelled.
-        } catch (RuntimeException e) {
-            failedAt = clock.instant();
-            onFailure.accept(e);
-        }
-    }
-
-    /** Interrupts the current run, without waiting for it. */
-    public synchronized void cancel() {
-        if (running != null) {
-            running.interrupt();
-        }
+    /** Returns a job that starts when its runner lists it, and then ends by itself or with the leadership. */
+    public static LeaderJob once(String name, Duration retryDelay, Work work) {
+        return new LeaderJob(name, retryDelay, true, work);
     }
 }

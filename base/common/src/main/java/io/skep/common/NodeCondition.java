@@ -15,6 +15,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
     /** The kinds of problem. Their ids are part of the API. */
     public enum Type {
         ADDRESS,
+        BACKGROUND_WORK,
         BACKUP,
         CERTIFICATE,
         CLOCK_SKEW,

@@ -30,7 +30,8 @@ class DeterminismTest {
     /** The production I/O classes, which the simulation replaces and which are exempt. */
     private static final Pattern SHELL = Pattern.compile(
             "(Manager|NodeCaller|BlobRelay|NettyPeerChannels|GrpcRaftTransport|VirtualThreadScheduler|RandomIds"
-                    + "|CertificateSigner|CallerIdentityFilter|TcpLivenessMonitor|ManagerTls|RaftConsensus)(\\$.*)?\\.class");
+                    + "|CertificateSigner|CallerIdentityFilter|TcpLivenessMonitor|ManagerTls|RaftConsensus"
+                    + "|JobThread)(\\$.*)?\\.class");
 
     /** Patterns of class, method and descriptor, as in {@code java/lang/System.nanoTime()J}. */
     private static final List<Pattern> FORBIDDEN = Stream.of(

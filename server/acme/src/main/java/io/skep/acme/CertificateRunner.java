@@ -1,10 +1,10 @@
 package io.skep.acme;
 
 import io.skep.common.LeaderJob;
+import io.skep.common.LeaderRunner;
 import io.skep.control.certificate.CertificatePlan;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.CertificateStep;
-import io.skep.control.model.CommandException;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -13,62 +13,34 @@ import io.skep.wire.Command;
 import io.skep.wire.UpdateProxyCertificates;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Executes the {@link CertificatePlan} on the leader while the proxy is on. Orders run one at a time, on their own
  * thread, so that a slow CA delays no LAN name.
  */
-public final class CertificateRunner implements AutoCloseable {
-    /** The time between calls of {@link #check}. */
-    public static final Duration PERIOD = Duration.ofSeconds(2);
-
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateRunner.class);
-    private static final Duration AFTER_INTERRUPTION = Duration.ofSeconds(10);
+public final class CertificateRunner implements LeaderRunner<ClusterAccess> {
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     /** Limits the delay after a clock jump. */
     private static final Duration IDLE_MAX = Duration.ofMinutes(1);
 
-    private final LeaderJob local = job("certificates");
-    private final LeaderJob orders = job("acme");
-
-    private static LeaderJob job(String name) {
-        return new LeaderJob(
-                name,
-                AFTER_INTERRUPTION,
-                InstantSource.system(),
-                e -> LOG.warn(
-                        "{}: interrupted, retrying: {}",
-                        name,
-                        e.getMessage(),
-                        e instanceof CommandException ? null : e));
+    @Override
+    public String purpose() {
+        return "obtain the proxy's certificates";
     }
 
-    /**
-     * Starts or stops the work. Does not block.
-     *
-     * @param cluster null unless this node is a manager
-     */
-    public void check(@Nullable ClusterAccess cluster, Supplier<String> nodeId) {
-        if (cluster == null
-                || !RouteTable.settings(cluster.localState()).getEnabled()
-                || cluster.members().stream()
-                        .noneMatch(member -> member.leader() && member.nodeId().equals(nodeId.get()))) {
-            close();
-            return;
+    @Override
+    public List<LeaderJob> jobs(ClusterAccess cluster) {
+        ClusterState state = cluster.localState();
+        if (!RouteTable.settings(state).getEnabled()) {
+            return List.of();
         }
-        local.start(() -> issueLocally(cluster));
-        if (CertificateSources.issuers(cluster.localState()).hasAcme()) {
-            orders.start(() -> order(cluster));
-        } else {
-            orders.cancel();
-        }
+        LeaderJob local = LeaderJob.loop("certificates", RETRY_DELAY, _ -> issueLocally(cluster));
+        return CertificateSources.issuers(state).hasAcme()
+                ? List.of(local, LeaderJob.loop("acme", RETRY_DELAY, _ -> order(cluster)))
+                : List.of(local);
     }
 
     private static void issueLocally(ClusterAccess cluster) throws InterruptedException {
@@ -119,11 +91,5 @@ public final class CertificateRunner implements AutoCloseable {
                 .setRequestId(UUID.randomUUID().toString())
                 .setUpdateProxyCertificates(change)
                 .build());
-    }
-
-    @Override
-    public void close() {
-        local.cancel();
-        orders.cancel();
     }
 }

@@ -13,6 +13,7 @@ import io.skep.common.EngineException;
 import io.skep.common.HostAndPort;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.SteadyClock;
 import io.skep.config.Configuration;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;
@@ -29,6 +30,7 @@ import io.skep.imageupdate.ImageUpdateRunner;
 import io.skep.linux.HostCertificates;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
+import io.skep.manager.runner.RunnerHost;
 import io.skep.node.FeatureLevelFile;
 import io.skep.node.LanDnsService;
 import io.skep.node.NodeRunner;
@@ -195,21 +197,7 @@ final class Daemon {
                         : tasks.serviceImages();
             });
         }
-        BackupScheduler backups = register(
-                "backup scheduler", new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())));
-        NotificationRunner notifications = register(
-                "notifications", new NotificationRunner(new NotificationSender(new HostCertificates(System.getenv()))));
-        schedule(BackupScheduler.PERIOD, () -> backups.check(ManagerBackupCluster.ifLeader(node, engine)));
-        schedule(
-                BackupScheduler.PERIOD,
-                () -> notifications.check(node.cluster(), () -> node.status().nodeId()));
-        CertificateRunner proxyCertificates = register("proxy certificates", new CertificateRunner());
-        ImageUpdateRunner imageUpdates = register(
-                "image updates", new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));
-        schedule(CertificateRunner.PERIOD, () -> {
-            proxyCertificates.check(node.cluster(), () -> node.status().nodeId());
-            imageUpdates.check(node.cluster(), () -> node.status().nodeId());
-        });
+        startRunners(node, engine, server, restic);
         if (configuration.metrics().isPresent()) {
             Configuration.Metrics metrics = configuration.metrics().get();
             serveMetrics(
@@ -218,12 +206,9 @@ final class Daemon {
         }
         DashboardProcess dashboard =
                 register("dashboard", new DashboardProcess(server, configuration.execRoot(), conditions));
-        FollowRunner git =
-                register("git", new FollowRunner(configuration.dataRoot(), configuration.execRoot(), server::listenAs));
         WebhookSocket webhooks = new WebhookSocket(server);
         schedule(DashboardProcess.PERIOD, () -> {
             dashboard.check(node.cluster());
-            git.check(node.cluster(), () -> node.status().nodeId());
             webhooks.check(proxy);
         });
         listeners.open(server);
@@ -234,6 +219,24 @@ final class Daemon {
             }
         });
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
+    }
+
+    /** Registers the work that runs on the leader. */
+    private void startRunners(NodeRunner node, @Nullable Engine engine, ApiServer server, ResticDirectories restic) {
+        Supplier<String> nodeId = () -> node.status().nodeId();
+        SteadyClock clock = new SteadyClock(Clock.systemUTC());
+        RunnerHost host = register(
+                "runners",
+                new RunnerHost(
+                        nodeId, conditions, clock, Thread.ofPlatform().daemon().factory()));
+        host.add(
+                new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())),
+                cluster -> new ManagerBackupCluster(node, cluster, engine));
+        host.add(new NotificationRunner(new NotificationSender(new HostCertificates(System.getenv())), nodeId, clock));
+        host.add(new CertificateRunner());
+        host.add(new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));
+        host.add(new FollowRunner(configuration.dataRoot(), configuration.execRoot(), server::listenAs));
+        schedule(RunnerHost.PERIOD, () -> host.check(node.cluster()));
     }
 
     private static Instant clusterTime(@Nullable ClusterAccess cluster) {

@@ -1,7 +1,8 @@
 package io.skep.follow;
 
 import io.skep.common.LeaderJob;
-import io.skep.control.model.CommandException;
+import io.skep.common.LeaderRunner;
+import io.skep.common.SteadyClock;
 import io.skep.linux.AtomicFiles;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.ApiCaller;
@@ -9,16 +10,15 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.Objects;
-import java.util.function.Supplier;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Polls and deploys the followed stacks while this node is the leader. Without such stacks, it has no thread. */
-public final class FollowRunner implements AutoCloseable {
+public final class FollowRunner implements LeaderRunner<ClusterAccess> {
     private static final Logger LOG = LoggerFactory.getLogger(FollowRunner.class);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
     /** Opens API sockets for deployments. */
     @FunctionalInterface
@@ -27,15 +27,9 @@ public final class FollowRunner implements AutoCloseable {
         Closeable listen(Path path, @Nullable ApiCaller caller) throws IOException;
     }
 
-    private final LeaderJob job = new LeaderJob(
-            "git",
-            Duration.ofSeconds(5),
-            InstantSource.system(),
-            e -> LOG.warn("git: interrupted, retrying: {}", e.getMessage(), e instanceof CommandException ? null : e));
     private final Path checkouts;
     private final Path runtime;
     private final ApiSockets sockets;
-    private @Nullable ClusterAccess served;
 
     /** Creates the runner, and deletes the checkouts and credentials that a killed daemon has left. */
     public FollowRunner(Path dataRoot, Path execRoot, ApiSockets sockets) {
@@ -50,27 +44,25 @@ public final class FollowRunner implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts or stops the work. Does not block. Called by one thread.
-     *
-     * @param cluster null unless this node is a manager
-     */
-    public void check(@Nullable ClusterAccess cluster, Supplier<String> nodeId) {
-        boolean replaced = !Objects.equals(served, cluster);
-        served = cluster;
-        if (replaced
-                || cluster == null
-                || cluster.localState().followedStacks().size() == 0
-                || cluster.members().stream()
-                        .noneMatch(member -> member.leader() && member.nodeId().equals(nodeId.get()))) {
-            close();
-        } else {
-            job.start(() -> new FollowScheduler(cluster, new FollowSteps(cluster, checkouts, runtime, sockets)).run());
-        }
+    @Override
+    public String purpose() {
+        return "deploy from git";
     }
 
     @Override
-    public void close() {
-        job.cancel();
+    public List<LeaderJob> jobs(ClusterAccess cluster) {
+        return cluster.localState().followedStacks().size() == 0
+                ? List.of()
+                : List.of(LeaderJob.loop("git", RETRY_DELAY, failures -> run(cluster, failures)));
+    }
+
+    private void run(ClusterAccess cluster, LeaderJob.Failures failures) throws InterruptedException {
+        new FollowScheduler(
+                        cluster,
+                        new FollowSteps(cluster, checkouts, runtime, sockets),
+                        failures,
+                        new SteadyClock(cluster::now),
+                        Thread.ofVirtual().name("git-step").factory())
+                .run();
     }
 }

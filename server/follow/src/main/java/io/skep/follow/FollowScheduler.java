@@ -1,14 +1,17 @@
 package io.skep.follow;
 
+import io.skep.common.LeaderJob;
 import io.skep.control.follow.FollowStatus;
 import io.skep.control.follow.FollowedStacks;
-import io.skep.control.model.CommandException;
 import io.skep.control.model.StackUpdates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.GitDeployment;
+import io.skep.wire.GitSource;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -17,17 +20,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Starts the steps of all followed stacks, one per stack at a time, for one term of the leader. Further steps wait for
  * a free slot.
  */
 final class FollowScheduler {
-    private static final Logger LOG = LoggerFactory.getLogger(FollowScheduler.class);
     private static final int POLLS_MAX = 4;
 
     /** Each needs a JVM. */
@@ -36,20 +37,40 @@ final class FollowScheduler {
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
 
+    /** The I/O of the steps, which store their outcomes in the cluster state. */
+    interface Steps {
+        /** Polls once for stacks with the same source. */
+        void poll(GitSource source, List<FollowedStack> stacks) throws InterruptedException;
+
+        void deploy(FollowedStack stack, GitDeployment deployment) throws InterruptedException;
+    }
+
     /** A poll for several stacks, or the deployment of one. */
     private record Step(
             List<FollowedStack> stacks, @Nullable GitDeployment deployment, Thread thread) {}
 
     private final ClusterAccess cluster;
-    private final FollowSteps steps;
+    private final Steps steps;
+    private final LeaderJob.Failures failures;
+    private final InstantSource steadyClock;
+    private final ThreadFactory threads;
+    private final Instant startedAt;
     private final PollSchedule schedule = new PollSchedule();
     private final Semaphore wakes = new Semaphore(0);
     private final List<Step> running = new CopyOnWriteArrayList<>();
-    private final long startNanos = System.nanoTime();
 
-    FollowScheduler(ClusterAccess cluster, FollowSteps steps) {
+    FollowScheduler(
+            ClusterAccess cluster,
+            Steps steps,
+            LeaderJob.Failures failures,
+            InstantSource steadyClock,
+            ThreadFactory threads) {
         this.cluster = cluster;
         this.steps = steps;
+        this.failures = failures;
+        this.steadyClock = steadyClock;
+        this.threads = threads;
+        this.startedAt = steadyClock.instant();
     }
 
     /** Runs until it is interrupted, and returns only when its steps have ended. */
@@ -78,7 +99,8 @@ final class FollowScheduler {
         }
     }
 
-    private void reconcile() {
+    /** Interrupts the obsolete steps, and starts those that are due. Does not block. */
+    void reconcile() {
         // Copied first, so that the state includes the reports of all other steps.
         List<Step> busy = List.copyOf(running);
         ClusterState state = cluster.localState();
@@ -106,7 +128,7 @@ final class FollowScheduler {
                 .forEach(stack -> start(List.of(stack), stack.getDeployments(0)));
         schedule.forget(name -> state.followedStacks().get(name) == null);
         for (long polls = busy.size() - deployments; polls < POLLS_MAX; polls++) {
-            List<FollowedStack> group = schedule.next(toPoll, Duration.ofNanos(System.nanoTime() - startNanos));
+            List<FollowedStack> group = schedule.next(toPoll, Duration.between(startedAt, steadyClock.instant()));
             if (group.isEmpty()) {
                 break;
             }
@@ -124,7 +146,7 @@ final class FollowScheduler {
     }
 
     private void start(List<FollowedStack> stacks, @Nullable GitDeployment deployment) {
-        Thread thread = Thread.ofVirtual().name("git-step").unstarted(() -> {
+        Thread thread = threads.newThread(() -> {
             try {
                 perform(stacks, deployment);
             } catch (InterruptedException _) {
@@ -147,12 +169,9 @@ final class FollowScheduler {
                 steps.deploy(first, deployment);
             }
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "git: a step of stack {} failed, retrying: {}",
-                    first.getId(),
-                    e.getMessage(),
-                    e instanceof CommandException ? null : e);
-            Thread.sleep(AFTER_FAILURE);
+            failures.report("a step of stack " + first.getId() + " failed", e);
+            var _ = cluster.awaitLocalState(
+                    state -> stacks.stream().allMatch(stack -> isObsolete(state, stack)), AFTER_FAILURE);
         }
     }
 }

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Performs polls and deployments, and stores their outcomes. Thread-safe. */
-final class FollowSteps {
+final class FollowSteps implements FollowScheduler.Steps {
     private static final Logger LOG = LoggerFactory.getLogger(FollowSteps.class);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration CHECKOUT_TIMEOUT = Duration.ofMinutes(10);
@@ -49,8 +49,8 @@ final class FollowSteps {
         this.sockets = sockets;
     }
 
-    /** Polls once for stacks with the same source. */
-    void poll(GitSource source, List<FollowedStack> stacks) throws InterruptedException {
+    @Override
+    public void poll(GitSource source, List<FollowedStack> stacks) throws InterruptedException {
         String head = "";
         String error = "";
         try (GitClient git = GitClient.open(source, runtime, POLL_TIMEOUT)) {
@@ -66,7 +66,8 @@ final class FollowSteps {
         }
     }
 
-    void deploy(FollowedStack stack, GitDeployment deployment) throws InterruptedException {
+    @Override
+    public void deploy(FollowedStack stack, GitDeployment deployment) throws InterruptedException {
         FollowReport.Builder report = FollowReport.newBuilder().setRevision(stack.getRevision());
         try (ScratchDirectory directory = ScratchDirectory.in(checkouts)) {
             if (deployment.getAttempts() >= ATTEMPTS_MAX) {

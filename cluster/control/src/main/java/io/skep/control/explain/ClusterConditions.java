@@ -153,6 +153,7 @@ public final class ClusterConditions {
                         return service.getSpec().hasProxy();
                     }
                     if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())
+                            || condition.getType().equals(NodeCondition.Type.BACKGROUND_WORK.id())
                             || condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
                             || condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())) {
                         return false;

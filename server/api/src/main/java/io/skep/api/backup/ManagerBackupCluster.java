@@ -26,23 +26,10 @@ public final class ManagerBackupCluster implements BackupCluster {
     private final ClusterAccess cluster;
     private final @Nullable Engine engine;
 
-    ManagerBackupCluster(SwarmNode node, ClusterAccess cluster, @Nullable Engine engine) {
+    public ManagerBackupCluster(SwarmNode node, ClusterAccess cluster, @Nullable Engine engine) {
         this.node = node;
         this.cluster = cluster;
         this.engine = engine;
-    }
-
-    /** Returns the cluster if this node is its leader, and null otherwise. */
-    public static @Nullable BackupCluster ifLeader(SwarmNode node, @Nullable Engine engine) {
-        ClusterAccess cluster = node.cluster();
-        if (cluster == null) {
-            return null;
-        }
-        String self = node.status().nodeId();
-        return cluster.members().stream()
-                        .anyMatch(member -> member.leader() && member.nodeId().equals(self))
-                ? new ManagerBackupCluster(node, cluster, engine)
-                : null;
     }
 
     @Override

@@ -3,16 +3,15 @@ package io.skep.backup.run;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupStatus.Step;
 import io.skep.common.LeaderJob;
+import io.skep.common.LeaderRunner;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.common.Times;
-import io.skep.control.model.CommandException;
 import io.skep.wire.UpdateBackups;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,55 +19,49 @@ import org.slf4j.LoggerFactory;
  * Starts the scheduled backups on the leader, and raises their conditions there. A run is recorded when it is complete,
  * so a new leader repeats one that was interrupted. Failed steps are repeated every hour in between.
  */
-public final class BackupScheduler implements AutoCloseable {
-    /** The time between calls of {@link #check}. */
-    public static final Duration PERIOD = Duration.ofSeconds(2);
-
+public final class BackupScheduler implements LeaderRunner<BackupCluster> {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
+    private static final Duration PERIOD = Duration.ofSeconds(2);
     private static final Duration RETRY = Duration.ofHours(1);
     private static final Duration AFTER_INTERRUPTION = Duration.ofMinutes(1);
 
     private final ResticDirectories directories;
     private final NodeConditions conditions;
     private final InstantSource clock;
-    private final LeaderJob job;
     private volatile Instant lastAttempt;
 
     public BackupScheduler(ResticDirectories directories, NodeConditions conditions, InstantSource clock) {
         this.directories = directories;
         this.conditions = conditions;
         this.clock = clock;
-        this.job = new LeaderJob(
-                "backup",
-                AFTER_INTERRUPTION,
-                clock,
-                e -> LOG.warn(
-                        "backup: interrupted, retrying: {}", e.getMessage(), e instanceof CommandException ? null : e));
         this.lastAttempt = clock.instant();
     }
 
-    /**
-     * Updates the node conditions, and starts the steps that are due. Does not block.
-     *
-     * @param leader null unless this node is the leader
-     */
-    public void check(@Nullable BackupCluster leader) {
-        if (leader == null) {
-            close();
-            conditions.replace(NodeCondition.Type.BACKUP, List.of());
-            return;
-        }
+    @Override
+    public String purpose() {
+        return "run the scheduled backups";
+    }
+
+    /** The status reads all services. */
+    @Override
+    public Duration period() {
+        return PERIOD;
+    }
+
+    /** Also updates the node conditions. */
+    @Override
+    public List<LeaderJob> jobs(BackupCluster cluster) {
         Instant now = clock.instant();
-        BackupStatus status = new BackupStatus(leader.localState(), now);
+        BackupStatus status = new BackupStatus(cluster.localState(), now);
         conditions.replace(NodeCondition.Type.BACKUP, status.conditions());
         Instant next = status.nextRun();
         if (next == null) {
-            return;
+            return List.of();
         }
         boolean complete = !now.isBefore(next);
-        if (complete || Duration.between(lastAttempt, now).abs().compareTo(RETRY) >= 0) {
-            job.start(() -> run(leader, complete));
-        }
+        return complete || Duration.between(lastAttempt, now).abs().compareTo(RETRY) >= 0
+                ? List.of(LeaderJob.once("backup", AFTER_INTERRUPTION, _ -> run(cluster, complete)))
+                : List.of();
     }
 
     private void run(BackupCluster cluster, boolean complete) {
@@ -98,9 +91,9 @@ public final class BackupScheduler implements AutoCloseable {
         }
     }
 
-    /** Interrupts the current run. A volume's backup continues on its node. */
+    /** A volume's backup continues on its node. */
     @Override
-    public void close() {
-        job.cancel();
+    public void stopped() {
+        conditions.replace(NodeCondition.Type.BACKUP, List.of());
     }
 }

@@ -8,10 +8,6 @@ import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateOutcome;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -29,13 +25,9 @@ final class AcmeProcess implements AutoCloseable {
     CertificateOutcome perform(AcmeRequest request) throws InterruptedException {
         try {
             Process child = running(request.getSettings());
-            // Reading from a pipe cannot be interrupted.
-            FutureTask<CertificateOutcome> response = new FutureTask<>(() -> exchange(child, request));
-            Thread.ofPlatform().daemon().name("acme-pipe").start(response);
-            return response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (IOException | ExecutionException e) {
-            return failed("failed to run the ACME client: "
-                    + Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            return ChildJvm.exchange("acme-pipe", TIMEOUT, () -> exchange(child, request));
+        } catch (IOException e) {
+            return failed("failed to run the ACME client: " + e.getMessage());
         } catch (TimeoutException _) {
             return failed("the ACME client timed out after " + TIMEOUT.toMinutes() + " minutes");
         }
@@ -77,8 +69,7 @@ final class AcmeProcess implements AutoCloseable {
     /** Frees the memory until the next request. */
     void stop() {
         if (process != null) {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.destroyForcibly();
+            ChildJvm.kill(process);
             process = null;
         }
     }

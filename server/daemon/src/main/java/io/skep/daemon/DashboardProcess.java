@@ -116,7 +116,7 @@ final class DashboardProcess implements AutoCloseable {
             return process.waitFor();
         } finally {
             // It has no state, and its successor needs the port.
-            process.destroyForcibly().onExit().join();
+            ChildJvm.kill(process);
         }
     }
 

@@ -12,10 +12,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -48,23 +44,14 @@ final class DeployerProcess {
         builder.environment().put("LC_ALL", "C.UTF-8");
         Process child = builder.start();
         try {
-            // Reading from a pipe cannot be interrupted.
-            FutureTask<Outcome> response = new FutureTask<>(() -> exchange(child, request));
-            Thread.ofPlatform().daemon().name("git-deploy-pipe").start(response);
-            return response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (ExecutionException e) {
-            return new Outcome(
-                    result(
-                            "failed to run the deployment: "
-                                    + Objects.requireNonNullElse(e.getCause(), e)
-                                            .getMessage(),
-                            false),
-                    true);
+            return ChildJvm.exchange("git-deploy-pipe", TIMEOUT, () -> exchange(child, request));
+        } catch (IOException e) {
+            return new Outcome(result("failed to run the deployment: " + e.getMessage(), false), true);
         } catch (TimeoutException _) {
             return new Outcome(
                     result("the deployment exceeded the limit of " + TIMEOUT.toHours() + " hours", false), false);
         } finally {
-            child.destroyForcibly().onExit().join();
+            ChildJvm.kill(child);
         }
     }
 

@@ -53,11 +53,13 @@ public final class RepositoryEndpoints {
     private static final int NAMES_SHOWN_MAX = 10;
 
     private final SwarmNode node;
+    private final ClusterProvider provider;
     private final @Nullable Engine engine;
     private final ResticDirectories directories;
 
     public RepositoryEndpoints(SwarmNode node, @Nullable Engine engine, ResticDirectories directories) {
         this.node = node;
+        this.provider = new ClusterProvider(node);
         this.engine = engine;
         this.directories = directories;
     }
@@ -88,11 +90,11 @@ public final class RepositoryEndpoints {
     }
 
     private Instant now() {
-        return new ClusterProvider(node).cluster().now();
+        return provider.cluster().now();
     }
 
     private BackupCluster cluster() {
-        return new ManagerBackupCluster(node, new ClusterProvider(node).cluster(), engine);
+        return new ManagerBackupCluster(node, provider.cluster(), engine);
     }
 
     private Reply configure(Call call) throws IOException, InterruptedException {
@@ -328,7 +330,7 @@ public final class RepositoryEndpoints {
                 ? defaultTarget(state, name)
                 : ObjectLookup.findReadyNode(state, call.query("node"));
         VolumeRecord volume = state.volumes().get(name);
-        boolean hasCopy = volume != null && new VolumeSurveyor(new ClusterProvider(node)).hasCopy(target, volume);
+        boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);
         return Reply.json(JsonOut.object(out -> {
             out.flag("HasCopy", hasCopy);
             out.texts("Warnings", RestoreTarget.warnings(state, name, target));

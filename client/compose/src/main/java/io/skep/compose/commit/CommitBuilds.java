@@ -32,9 +32,6 @@ import java.util.function.Consumer;
 final class CommitBuilds {
     private static final String LABEL = "io.skep.built-from";
 
-    /** Ends the builder's error for a node that was lost during the build, which is not the commit's fault. */
-    private static final String NODE_LOST = "and no other node supports this platform";
-
     /** The stack with its labels, and the images by the name of their service. */
     record Result(StackModel stack, Map<String, ServiceImage> images) {}
 
@@ -173,7 +170,8 @@ final class CommitBuilds {
                 JsonView message = JsonView.read(line.getBytes(UTF_8));
                 if (message.has("error")) {
                     String error = failed + message.text("error");
-                    throw error.endsWith(NODE_LOST)
+                    // A lost build node is not the commit's fault.
+                    throw message.flag("errorDetail", "nodeLost")
                             ? new ApiExchange.UnreachableException(error)
                             : new FailedException(error);
                 }

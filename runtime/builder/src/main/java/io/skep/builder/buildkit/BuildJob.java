@@ -198,7 +198,7 @@ final class BuildJob implements Exporters.ClientAccess {
             case InterruptedException _ -> BuildKitErrors.of(BuildKitErrors.CANCELED);
             // Already converted by a remote or linked build.
             case StatusRuntimeException e -> e;
-            default -> BuildKitErrors.of(String.valueOf(cause.getMessage()));
+            default -> BuildKitErrors.causedBy(cause);
         };
     }
 

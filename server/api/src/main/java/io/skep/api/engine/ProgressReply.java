@@ -4,6 +4,7 @@ import io.skep.api.http.ErrorMapper;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseStream;
+import io.skep.builder.buildkit.remote.RemoteBuildScheduler.NodesLostException;
 import io.skep.builder.plan.BuildException;
 import io.skep.common.EngineException;
 import io.skep.image.ImageProgress;
@@ -165,6 +166,9 @@ final class ProgressReply {
         Map<String, Object> detail = new LinkedHashMap<>();
         if (cause instanceof BuildException failed && failed.exitCode() != 0) {
             detail.put("code", failed.exitCode());
+        }
+        if (NodesLostException.caused(cause)) {
+            detail.put("nodeLost", true);
         }
         detail.put("message", message);
         return withLineEnd(JsonOut.object(out -> {

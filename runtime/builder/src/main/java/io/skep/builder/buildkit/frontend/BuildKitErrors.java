@@ -59,6 +59,12 @@ public final class BuildKitErrors {
                 Status.newBuilder().setCode(UNKNOWN).setMessage(text).build());
     }
 
+    /** Keeps the cause, for callers in this process. */
+    public static StatusRuntimeException causedBy(Exception cause) {
+        StatusRuntimeException error = of(String.valueOf(cause.getMessage()));
+        return error.getStatus().withCause(cause).asRuntimeException(error.getTrailers());
+    }
+
     /** Returns one source range per line, for clients to highlight. */
     static List<Object> ranges(LineRange lines) {
         List<Object> ranges = new ArrayList<>();

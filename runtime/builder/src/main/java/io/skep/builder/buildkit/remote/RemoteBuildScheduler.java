@@ -75,6 +75,20 @@ public final class RemoteBuildScheduler {
         return new BaseImage(name, "", document);
     }
 
+    /** Every node that could run a build became unreachable, which says nothing about the build itself. */
+    public static final class NodesLostException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        NodesLostException(String message) {
+            super(message);
+        }
+
+        /** Returns whether a build's failure has this cause. */
+        public static boolean caused(@Nullable Throwable failure) {
+            return failure != null && (failure instanceof NodesLostException || caused(failure.getCause()));
+        }
+    }
+
     /** Either a result or a failure. */
     private record Outcome(
             Builder.@Nullable Result built, @Nullable StatusRuntimeException failure) {
@@ -120,7 +134,7 @@ public final class RemoteBuildScheduler {
                         .append("), ");
             }
         }
-        throw new IOException(
+        throw new NodesLostException(
                 "failed to build for " + platform + ": " + lost + "and no other node supports this platform");
     }
 }

@@ -73,6 +73,10 @@ final class FakeBackupCluster implements BackupCluster {
 
     @Override
     public String execute(UpdateBackups.Builder change) {
+        if (change.hasRunCompleted()) {
+            changeCluster(cluster -> cluster.getBackupsBuilder().setLastRun(change.getRunCompleted()));
+            return "";
+        }
         String name = change.getBackUpVolume();
         if (change.hasBackUpVolume()) {
             changeJob(name, job -> job.setId(name).addDumpsBuilder().setServiceId(name.split("-", 2)[0]));

@@ -1,0 +1,198 @@
+package io.skep.notify;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.common.NodeCondition;
+import io.skep.control.model.CommandException;
+import io.skep.manager.runner.FakeManager;
+import io.skep.store.Kind;
+import io.skep.wire.ChannelSettings;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Notification;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class ChannelWorkerTest {
+    private static final Duration PERIOD = ofSeconds(5);
+
+    private final FakeManager manager = new FakeManager();
+    private final Channels channels = new Channels(manager);
+    private ChannelWorker worker = newWorker();
+
+    @BeforeEach
+    void addChannel() {
+        channels.put("hook", ChannelSettings.Type.WEBHOOK, "first");
+    }
+
+    @Test
+    void aHealthyClusterCausesNoMessageAndNoWrite() throws InterruptedException {
+        putNode(NodeStatus.State.READY);
+        int commands = manager.commands();
+        run(ofMinutes(10));
+        assertThat(channels.attempts).isEmpty();
+        assertThat(manager.commands()).isEqualTo(commands);
+    }
+
+    @Test
+    void aProblemIsAnnouncedOnceAfterTheDelayAndThenResolved() throws InterruptedException {
+        putNode(NodeStatus.State.DOWN);
+        run(Channels.DELAY);
+        assertThat(channels.attempts).isEmpty();
+        run(PERIOD);
+        assertThat(channels.titles()).singleElement().asString().startsWith("node pi: ");
+
+        // A new leader continues from the cluster state.
+        worker = newWorker();
+        int commands = manager.commands();
+        run(ofMinutes(10));
+        assertThat(manager.commands()).isEqualTo(commands);
+
+        putNode(NodeStatus.State.READY);
+        run(ofMinutes(1));
+        assertThat(channels.attempts)
+                .extracting(Notification::getEvent)
+                .containsExactly(Notification.Event.PROBLEM, Notification.Event.RESOLVED);
+    }
+
+    @Test
+    void aRunnerThatKeepsFailingIsAnnounced() throws InterruptedException {
+        putNode(
+                NodeStatus.State.READY,
+                NodeConditionReport.newBuilder()
+                        .setType(NodeCondition.Type.BACKGROUND_WORK.id())
+                        .setMessage("its attempts keep failing")
+                        .build());
+        run(ofMinutes(2));
+        assertThat(channels.titles()).containsExactly("node pi: its attempts keep failing");
+    }
+
+    @Test
+    void onlyTheLeaderTracksAndDelivers() throws InterruptedException {
+        manager.follow();
+        putNode(NodeStatus.State.DOWN);
+        channels.post("first");
+        channels.post("second");
+        run(ofMinutes(2));
+        assertThat(channels.attempts).isEmpty();
+        assertThat(channels.get("hook").getProblemsList()).isEmpty();
+
+        manager.lead();
+        worker.step();
+        assertThat(channels.titles()).containsExactly("stack shop: first", "stack shop: second");
+        assertThat(channels.get("hook").getOutboxList()).isEmpty();
+    }
+
+    @Test
+    void aFailedDeliveryBacksOffToTenMinutesAndIsRecordedOnce() throws InterruptedException {
+        channels.error = "refused";
+        channels.post("news");
+        int commands = manager.commands();
+        List<Integer> seconds = new ArrayList<>();
+        for (int second = 0; second < 2000; second += 5) {
+            run(PERIOD);
+            if (channels.attempts.size() > seconds.size()) {
+                seconds.add(second);
+            }
+        }
+        assertThat(seconds).containsExactly(0, 5, 15, 35, 75, 155, 315, 635, 1235, 1835);
+        assertThat(channels.get("hook").getError()).isEqualTo("refused");
+        assertThat(manager.commands())
+                .as("a channel is not told of its own failure")
+                .isEqualTo(commands + 1);
+
+        channels.error = "";
+        channels.put("hook", ChannelSettings.Type.WEBHOOK, "corrected");
+        worker.step();
+        assertThat(channels.get("hook").getOutboxList())
+                .as("new settings end the backoff")
+                .isEmpty();
+    }
+
+    @Test
+    void theFailureOfAnotherChannelIsAnnounced() throws InterruptedException {
+        channels.put("other", ChannelSettings.Type.WEBHOOK, "second");
+        manager.change(transaction -> transaction.put(
+                Kind.NOTIFICATION_CHANNEL,
+                channels.get("other").toBuilder().setError("refused").build()));
+        run(ofMinutes(2));
+        assertThat(channels.titles()).containsExactly("channel other: refused");
+    }
+
+    @Test
+    void anUnrecordedDeliveryIsRepeatedOnlyByANewLeaderAndWithItsId() throws InterruptedException {
+        channels.post("news");
+        manager.failWrites(new CommandException(CommandException.Code.UNAVAILABLE, "no leader"));
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(worker::step).hasMessage("no leader");
+        }
+        assertThat(channels.attempts).hasSize(1);
+
+        manager.failWrites(null);
+        newWorker().step();
+        assertThat(channels.attempts).hasSize(2).containsOnly(channels.attempts.getFirst());
+        assertThat(channels.get("hook").getOutboxList()).isEmpty();
+    }
+
+    @Test
+    void aLostQuorumIsAnnouncedWithoutAWrite() throws InterruptedException {
+        int commands = manager.commands();
+        manager.loseQuorum();
+        channels.error = "refused";
+        run(Channels.DELAY.plus(PERIOD));
+        channels.error = "";
+        run(ofMinutes(10));
+        assertThat(channels.titles()).hasSize(2).containsOnly("node oak: no quorum: this manager has no leader");
+        assertThat(manager.commands()).isEqualTo(commands);
+    }
+
+    @Test
+    void onlyTheLeaderSendsAHeartbeatEveryMinute() throws InterruptedException {
+        channels.put("hook", ChannelSettings.Type.HEARTBEAT, "monitor");
+        int commands = manager.commands();
+        run(ofMinutes(3));
+        assertThat(channels.attempts).hasSize(3);
+        manager.follow();
+        run(ofMinutes(3));
+        manager.loseQuorum();
+        run(ofMinutes(3));
+        assertThat(channels.attempts).hasSize(3);
+        assertThat(manager.commands()).isEqualTo(commands);
+    }
+
+    @Test
+    void aFailingHeartbeatBacksOffToOneMinuteAtMost() throws InterruptedException {
+        channels.put("hook", ChannelSettings.Type.HEARTBEAT, "monitor");
+        channels.error = "refused";
+        run(ofMinutes(30));
+        assertThat(channels.get("hook").getError()).isEqualTo("refused");
+        channels.error = "";
+        run(ofMinutes(1));
+        assertThat(channels.get("hook").getError()).isEmpty();
+    }
+
+    private ChannelWorker newWorker() {
+        return new ChannelWorker(manager, FakeManager.NODE_ID, "hook", channels, manager::now);
+    }
+
+    private void run(Duration time) throws InterruptedException {
+        for (long left = time.dividedBy(PERIOD); left > 0; left--) {
+            worker.step();
+            manager.advance(PERIOD);
+        }
+    }
+
+    private void putNode(NodeStatus.State state, NodeConditionReport... conditions) {
+        Node.Builder node = Node.newBuilder().setId("pi");
+        node.getDescriptionBuilder().setHostname("pi").addAllConditions(List.of(conditions));
+        node.getStatusBuilder().setState(state);
+        manager.change(transaction -> transaction.put(Kind.NODE, node.build()));
+    }
+}

@@ -74,11 +74,13 @@ public final class TestEngine implements AutoCloseable {
     private final @Nullable NetworkingFactory networkingFactory;
     private final AtomicReference<@Nullable CompletableFuture<Void>> hangingDetach = new AtomicReference<>();
     final AtomicInteger failingDetaches = new AtomicInteger();
-    /** The runtimes of the next engine instance. */
-    Runtimes runtimes = new Runtimes(Map.of("runc", "runc", "crun", "crun"), "crun", Runtimes.CALL_TIMEOUT);
 
     /** The host as the next engine finds it. */
     HostFeatures host = HostFeatures.probe();
+
+    /** The runtimes of the next engine instance. In a JVM from {@code bin/lib/own-network}, the default is crun. */
+    Runtimes runtimes = new Runtimes(
+            Map.of("runc", "runc", "crun", "crun"), host.mixedCgroups() ? "runc" : "crun", Runtimes.CALL_TIMEOUT);
 
     public Instance instance;
 

@@ -36,6 +36,12 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <!-- StoredDataTest reads Raft files, and the client modules exclude this one. -->
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>raft</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-params</artifactId>

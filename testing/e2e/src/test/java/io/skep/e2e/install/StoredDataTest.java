@@ -2,17 +2,40 @@ package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.skep.certs.swarm.NodeCredentialStore;
+import io.skep.certs.swarm.NodeCredentials;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
+import io.skep.raft.KeyRing;
+import io.skep.raft.RaftLogReplay;
+import io.skep.raft.RaftSettings;
+import io.skep.raft.ReplicatedStateMachine;
+import io.skep.store.ClusterState;
+import io.skep.store.Commit;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Store;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.GitDeployment;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -25,6 +48,101 @@ import org.junit.jupiter.params.provider.CsvSource;
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
+    private static final String DIGEST = "sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba";
+
+    /** The object kinds of release 0.3.0. */
+    private static final List<Content<?>> CONTENTS = List.of(
+            new Content<>(
+                    Kind.CLUSTER,
+                    "NAME-dashboard.home PINNED",
+                    cluster -> List.of(
+                            cluster.getProxy().getDashboardHost(),
+                            cluster.getVolumes().getPolicy())),
+            new Content<>(
+                    Kind.NODE,
+                    "stored1 NAME",
+                    node -> List.of(
+                            node.getDescription().getHostname(),
+                            node.getSpec().getAnnotations().getLabelsOrDefault("round", ""))),
+            new Content<>(
+                    Kind.NETWORK,
+                    "NAME_default overlay",
+                    network -> List.of(
+                            Kind.NETWORK.name(network), network.getDriverState().getName())),
+            new Content<>(
+                    Kind.SECRET,
+                    "NAME NAME secret",
+                    secret -> List.of(
+                            Kind.SECRET.name(secret), secret.getSpec().getData().toStringUtf8())),
+            new Content<>(
+                    Kind.CONFIG,
+                    "NAME NAME config",
+                    config -> List.of(
+                            Kind.CONFIG.name(config), config.getSpec().getData().toStringUtf8())),
+            new Content<>(
+                    Kind.SERVICE,
+                    "NAME_web [NAME, 2, wait]",
+                    service -> List.of(
+                            Kind.SERVICE.name(service),
+                            service.getSpec().getTask().getContainer().getArgsList())),
+            new Content<>(
+                    Kind.TASK,
+                    "NAME_web [NAME, 2, wait] RUNNING",
+                    task -> List.of(
+                            task.getServiceAnnotations().getName(),
+                            task.getSpec().getContainer().getArgsList(),
+                            task.getStatus().getState())),
+            new Content<>(
+                    Kind.REGISTRY_IMAGE,
+                    "NAME:1 " + DIGEST + " 10998",
+                    image -> List.of(image.getId(), image.getDigest(), image.getTotalSize())),
+            new Content<>(
+                    Kind.VOLUME,
+                    "NAME_data NAME stored1 ESTABLISHED",
+                    volume -> List.of(volume.getName(), volume.getStack(), volume.getNodeName(), volume.getData())),
+            new Content<>(
+                    Kind.PROXY_CERTIFICATE,
+                    "NAME.home -----BEGIN CERTIFICATE----- -----BEGIN PRIVATE KEY-----",
+                    certificate -> List.of(
+                            certificate.getId(),
+                            firstLine(certificate.getIssued().getChain()),
+                            firstLine(certificate.getIssued().getKey()))),
+            new Content<>(
+                    Kind.DASHBOARD_LOGIN,
+                    "NAME " + Role.OPERATOR_VALUE + " [NAME] 32",
+                    login -> List.of(
+                            login.getUser(),
+                            login.getRole(),
+                            login.getStacksList(),
+                            login.getInvitation().getHash().size())),
+            new Content<>(
+                    Kind.NOTIFICATION_CHANNEL,
+                    "hook WEBHOOK http://127.0.0.1:9999/hook",
+                    channel -> List.of(
+                            channel.getId(),
+                            channel.getSettings().getType(),
+                            channel.getSettings().getUrl())),
+            new Content<>(
+                    Kind.STACK_UPDATE,
+                    "NAME 2 SUCCEEDED [NAME_web] true",
+                    update -> List.of(
+                            update.getStack(),
+                            update.getNumber(),
+                            update.getPhase(),
+                            update.getServicesList(),
+                            update.getProtectsData())),
+            new Content<>(
+                    Kind.IMAGE_WATCH,
+                    "notify localhost:5000/NAME " + DIGEST,
+                    watch -> List.of(watch.getScope(), watch.getCheck().getCurrentDigest())),
+            new Content<>(
+                    Kind.FOLLOWED_STACK,
+                    "NAME [Deploy NAME 2, Deploy NAME 1]",
+                    stack -> List.of(
+                            stack.getId(),
+                            stack.getDeploymentsList().stream()
+                                    .map(GitDeployment::getSubject)
+                                    .toList())));
 
     @ParameterizedTest
     @CsvSource({
@@ -40,9 +158,7 @@ class StoredDataTest {
         try (Lab lab = Lab.onSubnet("stored", "10.97.0")) {
             LabHost host = lab.add(1);
             Path root = Files.createDirectories(host.directory().resolve("data"));
-            Path file = DATA.resolve(fixture + ".tar.xz");
-            Shell.run("tar", "-C", root.toString(), "--xattrs", "--xattrs-include=*", "-xJf", file.toString())
-                    .expect();
+            extract(fixture, ".", root);
             List<String> expected = Files.readAllLines(root.resolve("expected"));
 
             if (format < 4) {
@@ -63,6 +179,99 @@ class StoredDataTest {
             assertThat(Shell.run(DATA.resolve("describe").toString(), host.socket(), String.valueOf(format))
                             .lines())
                     .containsExactlyElementsOf(expected);
+        }
+    }
+
+    /**
+     * Reads the Raft files without a daemon, which would remove expired invitations and updates and renew certificates.
+     * The fixture has objects named "first" in its snapshot, and objects named "second" in the log after it.
+     */
+    @Test
+    void readsEveryObjectKindFromSnapshotAndLog(@TempDir Path root) throws Exception {
+        extract("format-5", "./swarm", root);
+        Store store = new Store();
+        List<Commit> commits = new ArrayList<>();
+        store.watch(commits::add);
+        RaftLogReplay.replay(raftSettings(root.resolve("swarm")), new Replayed(store));
+
+        assertThat(commits.getFirst().reset()).as("starts from a snapshot").isTrue();
+        List<Event<?>> log =
+                commits.stream().flatMap(commit -> commit.events().stream()).toList();
+        assertThat(CONTENTS).extracting(Content::kind).doesNotHaveDuplicates().hasSize(15);
+        for (Content<?> content : CONTENTS) {
+            content.assertStored(commits.getFirst().after(), log, store.state());
+        }
+    }
+
+    private static String firstLine(ByteString pem) {
+        return pem.toStringUtf8().lines().findFirst().orElse("");
+    }
+
+    private static void extract(String fixture, String member, Path root) {
+        Path file = DATA.resolve(fixture + ".tar.xz");
+        Shell.run("tar", "-C", root.toString(), "--xattrs", "--xattrs-include=*", "-xJf", file.toString(), member)
+                .expect();
+    }
+
+    private static RaftSettings raftSettings(Path swarm) throws Exception {
+        NodeCredentials credentials = ((NodeCredentialStore.Stored.Ready)
+                        new NodeCredentialStore(swarm.resolve("certificates")).load(null))
+                .credentials();
+        ByteString secret = Objects.requireNonNull(credentials.secrets().get("raft-dek"));
+        return new RaftSettings(credentials.identity().nodeId(), "", swarm.resolve("raft"), new KeyRing() {
+            @Override
+            public DataKey current() {
+                return find("replay");
+            }
+
+            @Override
+            public DataKey find(String id) {
+                return new DataKey(id, secret);
+            }
+        });
+    }
+
+    /**
+     * What {@code make} has written of one kind.
+     *
+     * @param expected the text of those fields, with NAME for "first" or "second"
+     */
+    private record Content<T extends Message>(Kind<T> kind, String expected, Function<T, List<?>> fields) {
+        void assertStored(ClusterState snapshot, List<Event<?>> log, ClusterState last) {
+            String second = expected.replace("NAME", "second");
+            assertThat(snapshot.table(kind).values().stream().map(this::text))
+                    .as("%s in the snapshot", kind)
+                    .contains(expected.replace("NAME", "first"));
+            assertThat(log.stream()
+                            .map(event -> event.as(kind))
+                            .filter(Objects::nonNull)
+                            .map(event -> text(event.object())))
+                    .as("%s in the log", kind)
+                    .contains(second);
+            assertThat(last.table(kind).values().stream().map(this::text))
+                    .as("%s after the log", kind)
+                    .contains(second);
+        }
+
+        private String text(T object) {
+            return fields.apply(object).stream().map(String::valueOf).collect(Collectors.joining(" "));
+        }
+    }
+
+    private record Replayed(Store store) implements ReplicatedStateMachine {
+        @Override
+        public void apply(long index, ByteString entry) {
+            store.apply(index, entry);
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return store.snapshot()::writeTo;
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            store.restore(in);
         }
     }
 }

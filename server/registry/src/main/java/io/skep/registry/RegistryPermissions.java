@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 /** Decides which repositories of the cluster registry a client may read or write. */
 @FunctionalInterface
 public interface RegistryPermissions {
-    String NODE_LABEL = SkepLabel.REGISTRY.key();
 
     RegistryPermissions ALL = (_, _) -> Optional.empty();
 

@@ -9,9 +9,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.BlockingClientCall;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.command.RegistryCommands;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
@@ -73,7 +73,7 @@ public final class InMemoryCluster implements ClusterAccess {
                 .setHostname(id)
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(NodeCapabilities.LABEL, "test");
+                .putLabels(SkepLabel.VERSION.key(), "test");
         put(Kind.NODE, node.build());
         return node;
     }

@@ -2,6 +2,7 @@ package io.skep.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -36,9 +37,9 @@ class RegistryPermissionsTest {
     void aNodesAccessFollowsItsRoleLabelAndTasks(
             NodeRole role, String label, String taskNode, String image, String expected) {
         Node.Builder node = cluster.addNode("node", role);
-        node.getSpecBuilder().getAnnotationsBuilder().putLabels(RegistryPermissions.NODE_LABEL, label);
+        node.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.REGISTRY.key(), label);
         // A node chooses its own engine labels, so they must grant nothing.
-        node.getDescriptionBuilder().getEngineBuilder().putLabels(RegistryPermissions.NODE_LABEL, "push");
+        node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.REGISTRY.key(), "push");
         cluster.put(Kind.NODE, node.build());
         Task.Builder task = Task.newBuilder().setId("task").setNodeId(taskNode);
         task.getSpecBuilder().getContainerBuilder().setImage(image);

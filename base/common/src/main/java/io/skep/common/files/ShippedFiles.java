@@ -12,8 +12,6 @@ import java.util.stream.Stream;
  * and a rollback restores it.
  */
 public final class ShippedFiles {
-    /** The tree that belongs to the service's version. */
-    public static final String TREE = SkepLabel.FILES.key();
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 

@@ -3,6 +3,7 @@ package io.skep.compose.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.spec.ImagePlatforms;
@@ -26,11 +27,10 @@ import java.util.function.Consumer;
 /**
  * Builds a commit's images into the cluster registry.
  *
- * <p>A service's label {@value #LABEL} has the digests of the build's inputs and of its image. With the same inputs,
- * the image is kept: a new leader has no build cache, and its image would restart the service.
+ * <p>A service's label {@link SkepLabel#BUILT_FROM} has the digests of the build's inputs and of its image. With the
+ * same inputs, the image is kept: a new leader has no build cache, and its image would restart the service.
  */
 final class CommitBuilds {
-    private static final String LABEL = "io.skep.built-from";
 
     /** The stack with its labels, and the images by the name of their service. */
     record Result(StackModel stack, Map<String, ServiceImage> images) {}
@@ -110,7 +110,7 @@ final class CommitBuilds {
 
     private static StackModel.Service labelled(StackModel.Service service, Built built) {
         Map<String, String> labels = new JsonView(service.spec()).texts("Labels");
-        labels.put(LABEL, built.inputs() + " " + built.digest());
+        labels.put(SkepLabel.BUILT_FROM.key(), built.inputs() + " " + built.digest());
         Map<String, Object> spec = new LinkedHashMap<>(service.spec());
         spec.put("Labels", labels);
         return new StackModel.Service(service.name(), service.origin(), spec, service.build());
@@ -135,8 +135,9 @@ final class CommitBuilds {
 
     private Built buildUnlessCurrent(String service, BuildInputs inputs, String tag, List<String> platforms)
             throws IOException {
-        String[] label =
-                api.find("/services/" + service).text("Spec", "Labels", LABEL).split(" ", 2);
+        String[] label = api.find("/services/" + service)
+                .text("Spec", "Labels", SkepLabel.BUILT_FROM.key())
+                .split(" ", 2);
         Built deployed = new Built(label[0], label[label.length - 1], platforms);
         if (!inputs.alwaysRuns()
                 && deployed.inputs().equals(inputs.digest(platforms))

@@ -10,8 +10,6 @@ import io.skep.wire.NodeRole;
 /** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
 public final class NodeCapabilities {
 
-    public static final String LABEL = SkepLabel.VERSION.key();
-
     private NodeCapabilities() {}
 
     public static boolean isSkep(Node node) {

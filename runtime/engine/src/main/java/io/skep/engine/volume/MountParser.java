@@ -1,7 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.ContainerRecord;
@@ -305,7 +305,7 @@ final class MountParser {
                 }
                 if (mount.getSource().isEmpty()
                         && !subpath.isEmpty()
-                        && !mount.getVolumeOptions().containsLabels(ShippedFiles.TREE)) {
+                        && !mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key())) {
                     throw EngineException.invalid(prefix + "must not set Subpath when using anonymous volumes");
                 }
                 point.setName(mount.getSource())

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.skep.common.Digests;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTreeWriter;
-import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.registry.InMemoryCluster;
 import io.skep.store.view.StackFileTree;
@@ -95,7 +95,7 @@ record SampleTree(List<String> parts) {
         spec.getContainerBuilder()
                 .addMountsBuilder()
                 .getVolumeOptionsBuilder()
-                .putLabels(ShippedFiles.TREE, id().digest());
+                .putLabels(SkepLabel.FILES.key(), id().digest());
         return spec.build();
     }
 }

@@ -7,6 +7,8 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.proxy.ProxyLabels;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -38,11 +40,25 @@ final class LabelSpelling {
 
     private LabelSpelling() {}
 
+    /** Checks the labels that a service gains. Those of its previous spec may return, as in a stack's rollback. */
+    static void check(ServiceSpec spec, @Nullable Service current) {
+        Set<String> previous = ObjectLabels.of(
+                        current == null ? ServiceSpec.getDefaultInstance() : current.getPreviousSpec(), null)
+                .stream()
+                .flatMap(labels -> labels.keys().stream())
+                .collect(Collectors.toSet());
+        check(ObjectLabels.of(spec, current), previous);
+    }
+
     /** Checks the labels that a command adds. */
     static void check(List<ObjectLabels> objects) {
+        check(objects, Set.of());
+    }
+
+    private static void check(List<ObjectLabels> objects, Set<String> accepted) {
         for (ObjectLabels labels : objects) {
             for (String key : new TreeSet<>(labels.keys())) {
-                String meant = labels.before().contains(key) ? null : meant(key, labels);
+                String meant = labels.before().contains(key) || accepted.contains(key) ? null : meant(key, labels);
                 if (meant != null) {
                     throw new CommandException(
                             Code.INVALID_ARGUMENT, "unknown label " + key + "; did you mean " + meant + "?");

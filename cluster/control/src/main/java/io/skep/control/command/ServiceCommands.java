@@ -183,7 +183,7 @@ final class ServiceCommands {
         ShippedFileLabels.check(spec);
         ServiceAliases.check(spec);
         Service current = state.services().get(serviceId);
-        LabelSpelling.check(ObjectLabels.of(spec, current));
+        LabelSpelling.check(spec, current);
         MoveLabels.check(spec);
         UpdateMode.check(spec);
         VersionRules.requireCurrent(

@@ -108,6 +108,10 @@ class LabelSpellingTest {
         assertThat(cluster.service(id).getSpec()).isEqualTo(scaled.build());
 
         assertThat(update(id, ControlFixtures.spec("web", 1).build())).isNull();
+        assertThat(update(id, misspelled)).as("a return to the previous spec").isNull();
+
+        assertThat(update(id, ControlFixtures.spec("web", 1).build())).isNull();
+        assertThat(update(id, ControlFixtures.spec("web", 2).build())).isNull();
         assertThat(update(id, misspelled)).startsWith("unknown label " + key);
     }
 

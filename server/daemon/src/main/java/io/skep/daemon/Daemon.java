@@ -31,6 +31,7 @@ import io.skep.linux.HostCertificates;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.runner.RunnerHost;
+import io.skep.node.ClusterSetting;
 import io.skep.node.FeatureLevelFile;
 import io.skep.node.LanDnsService;
 import io.skep.node.NodeRunner;
@@ -206,6 +207,7 @@ final class Daemon {
         }
         DashboardProcess dashboard =
                 register("dashboard", new DashboardProcess(server, configuration.execRoot(), conditions));
+        node.settingChecks().add(ClusterSetting.PROXY, wanted -> dashboard.progress(node.cluster(), wanted.getProxy()));
         WebhookSocket webhooks = new WebhookSocket(server);
         schedule(DashboardProcess.PERIOD, () -> {
             dashboard.check(node.cluster());

@@ -8,10 +8,13 @@ import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.control.login.DashboardBackends;
 import io.skep.control.login.DashboardSite;
+import io.skep.control.proxy.RouteTable;
 import io.skep.http.JsonText;
 import io.skep.manager.ClusterAccess;
+import io.skep.node.SettingChecks.Progress;
 import io.skep.store.ClusterState;
 import io.skep.wire.DashboardKeys;
+import io.skep.wire.ProxySettings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,6 +39,8 @@ final class DashboardProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DashboardProcess.class);
     private static final String MAIN_CLASS = "io.skep.dashboard.HostedDashboard";
     private static final int RETRY_SECONDS_MAX = 60;
+    private static final Progress STARTING = Progress.pending("the dashboard is starting");
+    private static final Progress STOPPING = Progress.pending("the dashboard is stopping");
 
     private record Settings(DashboardSite site, DashboardKeys keys) {}
 
@@ -44,6 +49,8 @@ final class DashboardProcess implements AutoCloseable {
     private final NodeConditions conditions;
     private @Nullable Settings current;
     private @Nullable Thread supervisor;
+    private boolean stopping;
+    private volatile Progress startup = STARTING;
 
     DashboardProcess(ApiServer server, Path execRoot, NodeConditions conditions) {
         this.server = server;
@@ -56,12 +63,28 @@ final class DashboardProcess implements AutoCloseable {
         Settings wanted = cluster == null ? null : settings(cluster.localState());
         if (supervisor != null && supervisor.isAlive()) {
             if (!Objects.equals(wanted, current)) {
+                stopping = true;
                 supervisor.interrupt();
             }
         } else if (wanted != null) {
             current = wanted;
+            stopping = false;
+            startup = STARTING;
             supervisor = Thread.ofVirtual().name("dashboard").start(() -> supervise(wanted));
         }
+    }
+
+    /** Returns how far the process has followed the proxy's settings. The cluster is null unless this is a manager. */
+    synchronized Progress progress(@Nullable ClusterAccess cluster, ProxySettings proxy) {
+        if (cluster != null && !RouteTable.settings(cluster.localState()).equals(proxy)) {
+            return Progress.NOT_APPLIED;
+        }
+        Settings wanted = cluster == null ? null : settings(cluster.localState());
+        boolean running = supervisor != null && supervisor.isAlive();
+        if (wanted == null) {
+            return running ? STOPPING : Progress.IN_EFFECT;
+        }
+        return running && !stopping && wanted.equals(current) ? startup : STARTING;
     }
 
     private static @Nullable Settings settings(ClusterState state) {
@@ -90,10 +113,12 @@ final class DashboardProcess implements AutoCloseable {
     }
 
     private void raise(String cause) {
+        String message = "failed to serve the dashboard: " + cause;
+        startup = Progress.finished(message);
         conditions.raise(new NodeCondition(
                 NodeCondition.Type.DASHBOARD,
                 "",
-                "failed to serve the dashboard: " + cause,
+                message,
                 "check the daemon's log, and that no other process uses TCP port " + DashboardBackends.PORT));
     }
 
@@ -112,6 +137,7 @@ final class DashboardProcess implements AutoCloseable {
                 throw new IOException(status == null ? "its process exited during startup" : status);
             }
             conditions.replace(NodeCondition.Type.DASHBOARD, List.of());
+            startup = Progress.IN_EFFECT;
             LOG.info("dashboard: serving {} in process {}", settings.site().origin(), process.pid());
             return process.waitFor();
         } finally {

@@ -50,7 +50,7 @@ class DashboardLoginFaultsTest {
         cluster.createApp("photos", "photos.home,photos.example.org", "--constraint=node.hostname==" + manager.name());
         assertThat(listener(manager)).isEmpty();
         manager.skep("dashboard", "up", "skep.home").expect();
-        managers().forEach(host -> Await.untilPrints(() -> sockets(host), "pid="));
+        managers().forEach(host -> assertThat(listener(host)).as(host.name()).isNotEmpty());
         PasskeyLogin.check(cluster, manager.address(), "photos.home");
         assertThat(managers().stream()
                         .map(host -> host.skep("access", "log").expect())

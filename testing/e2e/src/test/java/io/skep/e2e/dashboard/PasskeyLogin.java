@@ -27,6 +27,7 @@ public final class PasskeyLogin {
         LabHost manager = cluster.manager();
         cluster.lab().add(BROWSER_HOST);
         manager.skep("dashboard", "up", "skep.home").expect();
+        assertThat(manager.exec("ss", "-Hltn", "sport = :2378").expect()).isNotEmpty();
         try (Browser browser = browser(cluster, address)) {
             awaitServed(cluster, address);
             accept(browser, invite(manager, "anna"), "as dashboard:anna (viewer)");

@@ -63,12 +63,12 @@ public final class DebianHost {
                 for package in sshd/*.deb; do dpkg-deb --fsys-tarfile $package | tar -x -C / --keep-directory-symlink; done
                 id sshd || useradd --system sshd
                 install -m 600 key /etc/ssh/ssh_host_ed25519_key
-                printf '%s\\n' 'KexAlgorithms curve25519-sha256' 'Ciphers aes128-gcm@openssh.com' 'SetEnv SKEP_TRAIN=no' \\
+                printf '%%s\\n' 'KexAlgorithms curve25519-sha256' 'Ciphers aes128-gcm@openssh.com' 'SetEnv SKEP_TRAIN=no' \\
                   'Subsystem sftp internal-sftp' >/etc/ssh/sshd_config
-                printf '%s\\n' 'Defaults env_keep += SKEP_TRAIN' 'pi ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/pi
-                systemctl set-environment SKEP_TRAIN=no
+                printf '%%s\\n' 'Defaults env_keep += SKEP_TRAIN' 'pi ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/pi
+                systemctl set-environment SKEP_TRAIN=no %s=%s
                 systemctl start ssh.service
-                """).expect();
+                """.formatted(LeakReports.DETECTION.getKey(), LeakReports.DETECTION.getValue())).expect();
         if (withDocker) {
             shell("systemctl start docker || { journalctl -u docker -u containerd -n 40; false; }")
                     .expect();

@@ -189,17 +189,20 @@ public final class DebianLab implements AutoCloseable {
         System.out.printf("%1$tT.%1$tL %2$s%n", System.currentTimeMillis(), line);
     }
 
-    /** Keeps the hosts' logs in {@code target/host-logs}, because the hosts are gone when a test reports a failure. */
+    /** Keeps the hosts' logs in {@code target/host-logs}, because the hosts are gone when a test reports a failure. Fails if they report a leaked buffer. */
     @Override
     public void close() {
         try {
             Path logs = Files.createDirectories(HOME.resolve("target/host-logs"));
+            StringBuilder leaks = new StringBuilder();
             for (DebianHost host : hosts) {
-                Files.writeString(
+                Path log = Files.writeString(
                         logs.resolve(host.name() + ".log"),
                         host.shell("journalctl -o short-precise; cat /var/lib/skep-cluster/log")
                                 .out());
+                leaks.append(LeakReports.in(log));
             }
+            LeakReports.requireNone(leaks.toString());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {

@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>wire</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>engine-wire</artifactId>
     </dependency>
     <dependency>

@@ -23,6 +23,7 @@ import io.skep.containerd.leases.LeasesGrpc;
 import io.skep.containerd.snapshots.SnapshotsGrpc;
 import io.skep.containerd.tasks.TasksGrpc;
 import io.skep.containerd.version.VersionGrpc;
+import io.skep.wire.rpc.EagerParsingInterceptor;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,6 +64,7 @@ public final class Containerd implements AutoCloseable {
                 .overrideAuthority("localhost")
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .usePlaintext()
+                .intercept(new EagerParsingInterceptor())
                 .disableRetry()
                 .build();
         Metadata headers = new Metadata();

@@ -1,13 +1,16 @@
 package io.skep.containerd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.skep.common.Digests;
 import io.skep.containerd.content.WriteContentRequest;
+import java.io.ByteArrayInputStream;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +40,29 @@ final class ContentUploadTest {
 
             assertThat(contents.uploadedBytes("blob")).isEqualTo(ContentUpload.CHUNK_BYTES);
             upload.commit(Digests.of(blob), blob.length, Map.of());
+            assertThat(contents.read(Digests.of(blob), blob.length)).isEqualTo(blob);
+        }
+    }
+
+    /** Also gives the leak check an upload that ends with an unread response, and a read that ends early. */
+    @Test
+    void abandonedStreamsLeaveTheConnectionUsable() throws Exception {
+        byte[] blob = new byte[8 * ContentUpload.CHUNK_BYTES];
+        try (ContainerdFixture fixture = new ContainerdFixture()) {
+            ContentStore contents = new ContentStore(fixture.containerd);
+            Lease lease = Lease.create(fixture.containerd, "test", Instant.now());
+            try (ContentUpload upload = new ContentUpload(
+                    fixture.containerd,
+                    lease.interceptor(),
+                    WriteContentRequest.newBuilder().setRef("abandoned"),
+                    0)) {
+                upload.write(blob, 0, ContentUpload.CHUNK_BYTES);
+                var _ = contents.write("whole", new ByteArrayInputStream(blob), lease);
+            }
+
+            assertThatIOException()
+                    .isThrownBy(() -> contents.read(Digests.of(blob), 1))
+                    .withMessageContaining("larger than 1 bytes");
             assertThat(contents.read(Digests.of(blob), blob.length)).isEqualTo(blob);
         }
     }

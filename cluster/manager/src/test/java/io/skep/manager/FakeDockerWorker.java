@@ -41,6 +41,7 @@ import io.skep.wire.SessionRequest;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import io.skep.wire.UpdateTaskStatusRequest;
+import io.skep.wire.rpc.EagerParsingInterceptor;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -329,6 +330,7 @@ public final class FakeDockerWorker implements AutoCloseable {
                             .trustManager(trustManager)
                             .build())
                     .overrideAuthority("swarm-manager")
+                    .intercept(new EagerParsingInterceptor())
                     .build();
             channels.add(channel);
             return channel;

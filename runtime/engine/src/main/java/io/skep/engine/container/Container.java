@@ -28,7 +28,6 @@ import io.skep.engine.record.ProcessList;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.RestartPolicy;
 import io.skep.engine.runtime.HostConfigValidator;
-import io.skep.engine.runtime.OciSpecification;
 import io.skep.engine.runtime.SecurityOptions;
 import io.skep.image.CommitSource;
 import io.skep.image.ImageSource;
@@ -843,9 +842,7 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             if (isRunning()) {
-                tasks.update(
-                        id(),
-                        OciSpecification.resources(resources, context.host().unifiedCgroups()));
+                launcher.updateLimits(record, resources);
             }
             HostConfig.Builder host = record.getHostConfig().toBuilder().setResources(resources);
             if (policy != null) {

@@ -26,6 +26,7 @@ import io.skep.engine.runtime.SecurityOptions;
 import io.skep.engine.runtime.SharedMemory;
 import io.skep.network.Networking;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -122,6 +123,30 @@ final class RunLauncher {
                 : variables.prepare(
                         processConfig(record), record.getHostConfig(), prepared.environment(), context.runtimes());
         return run.start(prepared.rootfs(), options, pid -> context.mounts().beforeStart(record, pid));
+    }
+
+    /** Changes the limits of a running container. */
+    void updateLimits(ContainerRecord record, Resources resources) {
+        if (context.host().unifiedCgroups()) {
+            tasks.update(record.getId(), OciSpecification.resources(resources, true));
+            return;
+        }
+        // With cgroup v1, crun 1.8.1 cannot remove these two limits.
+        tasks.update(record.getId(), OciSpecification.resources(OciSpecification.withoutUnlimited(resources), false));
+        if (resources.getCpuQuota() < 0 && resources.getNanoCpus() <= 0) {
+            removeLimit(record, "cpu", "cpu.cfs_quota_us", "-1");
+        }
+        if (resources.getPidsLimit() < 0) {
+            removeLimit(record, "pids", "pids.max", "max");
+        }
+    }
+
+    private void removeLimit(ContainerRecord record, String controller, String file, String unlimited) {
+        try {
+            Files.writeString(Path.of("/sys/fs/cgroup", controller, cgroupPath(record), file), unlimited);
+        } catch (IOException e) {
+            throw EngineException.internal("failed to remove the " + controller + " limit: " + e.getMessage(), e);
+        }
     }
 
     /** Deletes the task of a failed start and deactivates its mounts. A task that cannot be deleted is only logged. */

@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Container exits, their notification, and restarts. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -314,15 +316,24 @@ final class ContainerExitTest {
         assertThat(container.files().stat("/x").sizeBytes()).isEqualTo(5);
     }
 
-    @Test
-    void negativeQuotaRemovesLimit() throws Exception {
-        Resources limited =
-                Resources.newBuilder().setCpuPeriod(100_000).setCpuQuota(50_000).build();
-        Container container = engine.startSleeper(
-                HostConfig.newBuilder().setRuntime("runc").setResources(limited).build());
+    @ParameterizedTest
+    @ValueSource(strings = {"crun", "runc"})
+    void negativeValuesRemoveLimits(String runtime) throws Exception {
+        Resources limited = Resources.newBuilder()
+                .setCpuPeriod(100_000)
+                .setCpuQuota(50_000)
+                .setPidsLimit(17)
+                .build();
+        Container container = engine.startSleeper(HostConfig.newBuilder()
+                .setRuntime(runtime)
+                .setResources(limited)
+                .build());
         assertThat(quota(container)).isEqualTo("50000");
-        container.update(limited.toBuilder().setCpuQuota(-1).build(), null);
+        container.update(limited.toBuilder().setCpuQuota(-1).setPidsLimit(-1).build(), null);
         assertThat(quota(container)).isIn("-1", "max");
+        String controller = engine.host.unifiedCgroups() ? "" : "pids";
+        assertThat(Path.of("/sys/fs/cgroup", controller, "skep-test", container.id(), "pids.max"))
+                .hasContent("max");
     }
 
     @Test

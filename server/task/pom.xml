@@ -56,4 +56,16 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- For a cgroup hierarchy that crun accepts. -->
+          <jvm>${skep.test.jvm}</jvm>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

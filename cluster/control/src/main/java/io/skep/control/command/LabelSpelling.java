@@ -42,11 +42,11 @@ final class LabelSpelling {
 
     /** Checks the labels that a service gains. Those of its previous spec may return, as in a stack's rollback. */
     static void check(ServiceSpec spec, @Nullable Service current) {
-        Set<String> previous = ObjectLabels.of(
-                        current == null ? ServiceSpec.getDefaultInstance() : current.getPreviousSpec(), null)
-                .stream()
-                .flatMap(labels -> labels.keys().stream())
-                .collect(Collectors.toSet());
+        Set<String> previous =
+                ObjectLabels.of(current == null ? ServiceSpec.getDefaultInstance() : current.getPreviousSpec(), null)
+                        .stream()
+                        .flatMap(labels -> labels.keys().stream())
+                        .collect(Collectors.toSet());
         check(ObjectLabels.of(spec, current), previous);
     }
 

@@ -10,7 +10,6 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.ObjectLabels;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;

@@ -68,7 +68,8 @@ public final class DebianHost {
                 printf '%%s\\n' 'Defaults env_keep += SKEP_TRAIN' 'pi ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/pi
                 systemctl set-environment SKEP_TRAIN=no %s=%s
                 systemctl start ssh.service
-                """.formatted(LeakReports.DETECTION.getKey(), LeakReports.DETECTION.getValue())).expect();
+                """.formatted(LeakReports.DETECTION.getKey(), LeakReports.DETECTION.getValue()))
+                .expect();
         if (withDocker) {
             shell("systemctl start docker || { journalctl -u docker -u containerd -n 40; false; }")
                     .expect();

@@ -189,7 +189,10 @@ public final class DebianLab implements AutoCloseable {
         System.out.printf("%1$tT.%1$tL %2$s%n", System.currentTimeMillis(), line);
     }
 
-    /** Keeps the hosts' logs in {@code target/host-logs}, because the hosts are gone when a test reports a failure. Fails if they report a leaked buffer. */
+    /**
+     * Keeps the hosts' logs in {@code target/host-logs}, because the hosts are gone when a test reports a failure.
+     * Fails if they report a leaked buffer.
+     */
     @Override
     public void close() {
         try {

@@ -533,6 +533,8 @@
       <id>precompiled</id>
       <properties>
         <protobuf.skip>true</protobuf.skip>
+        <!-- A property, because wire replaces the compiler's configuration. -->
+        <maven.main.skip>true</maven.main.skip>
       </properties>
       <build>
         <plugins>
@@ -545,7 +547,6 @@
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <skipMain>true</skipMain>
               <skip>true</skip>
             </configuration>
           </plugin>

@@ -53,7 +53,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- All code here is generated: the project's checks and warnings are off. -->
+        <!-- Nearly all code here is generated, so the compiler's warnings are off. bin/lint checks the rest. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration combine.self="override">
           <release>25</release>

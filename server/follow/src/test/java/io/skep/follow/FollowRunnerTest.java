@@ -44,7 +44,7 @@ final class FollowRunnerTest {
     @Test
     void aFormerLeaderEndsGitAndRecordsNothing() throws Exception {
         addRunner();
-        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             server.setSoTimeout(30_000);
             UpdateFollowedStacks.Builder change =
                     UpdateFollowedStacks.newBuilder().setStack("shop");

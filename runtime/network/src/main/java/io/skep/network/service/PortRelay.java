@@ -15,7 +15,6 @@ import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollRegistration;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -78,8 +77,7 @@ public final class PortRelay implements Closeable {
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
-                    protected void initChannel(Channel client) throws IOException {
-                        EpollRegistration.keepRegistered(client);
+                    protected void initChannel(Channel client) {
                         accept(client);
                     }
                 })
@@ -129,8 +127,7 @@ public final class PortRelay implements Closeable {
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
-                    protected void initChannel(Channel server) throws IOException {
-                        EpollRegistration.keepRegistered(server);
+                    protected void initChannel(Channel server) {
                         server.pipeline().addLast(new ForwardingHandler(client));
                         client.pipeline().addLast(new ForwardingHandler(server));
                     }

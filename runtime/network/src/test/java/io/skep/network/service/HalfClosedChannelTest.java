@@ -1,7 +1,6 @@
-package io.netty.channel.epoll;
+package io.skep.network.service;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,9 +13,10 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.unix.DomainSocketAddress;
-import io.netty.util.Version;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -25,7 +25,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -34,12 +33,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class EpollRegistrationTest {
+/**
+ * Pins what the port relay and the API server need from Netty's epoll transport; version 4.2.17 broke such connections.
+ */
+class HalfClosedChannelTest {
     private static final int BYTES = 1 << 20;
 
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
     private final CompletableFuture<byte[]> received = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> firstRead = new CompletableFuture<>();
     private UnixDomainSocketAddress address;
 
     @BeforeEach
@@ -52,8 +55,7 @@ class EpollRegistrationTest {
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
-                    protected void initChannel(Channel channel) throws IOException {
-                        EpollRegistration.keepRegistered(channel);
+                    protected void initChannel(Channel channel) {
                         channel.pipeline().addLast(new Reader(received));
                         accepted.complete(channel);
                     }
@@ -68,24 +70,15 @@ class EpollRegistrationTest {
     }
 
     @Test
-    void nettyIsTheVersionThatTheWorkaroundWasCheckedWith() {
-        assertEquals(
-                "4.2.17.Final",
-                Objects.requireNonNull(Version.identify().get("netty-transport-classes-epoll"))
-                        .artifactVersion(),
-                "EpollRegistration uses Netty's internals. Run this class without the call of keepRegistered: if the other"
-                        + " tests pass, delete EpollRegistration; otherwise check it against the new AbstractEpollChannel"
-                        + " and update this version");
-    }
-
-    @Test
     void readsDataSentBeforeHalfCloseWhenReadingResumes() throws Exception {
         try (SocketChannel client = SocketChannel.open(address)) {
-            client.write(ByteBuffer.wrap(new byte[100]));
+            client.write(ByteBuffer.wrap(new byte[100_000]));
             client.shutdownOutput();
             Channel channel = accepted.get(10, TimeUnit.SECONDS);
-            channel.config().setAutoRead(true);
-            assertArrayEquals(new byte[100], received.get(10, TimeUnit.SECONDS));
+            // The half-close makes Netty read once, although reading is paused.
+            firstRead.get(10, TimeUnit.SECONDS);
+            channel.eventLoop().submit(() -> channel.config().setAutoRead(true)).get();
+            assertArrayEquals(new byte[100_000], received.get(10, TimeUnit.SECONDS));
         }
     }
 
@@ -120,7 +113,7 @@ class EpollRegistrationTest {
     }
 
     /** Collects the received data until the peer shuts down its output. */
-    private static final class Reader extends SimpleChannelInboundHandler<ByteBuf> {
+    private final class Reader extends SimpleChannelInboundHandler<ByteBuf> {
         private final ByteArrayOutputStream all = new ByteArrayOutputStream();
         private final CompletableFuture<byte[]> whole;
 
@@ -131,6 +124,7 @@ class EpollRegistrationTest {
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) throws IOException {
             bytes.readBytes(all, bytes.readableBytes());
+            firstRead.complete(true);
         }
 
         @Override

@@ -25,7 +25,7 @@ final class UsedHostsPlanTest {
             0.3.0          | 17 | 5 | false | skep.deb has Skep 0.3.0 of 2023-11-14T22:13:20Z, which is older than the installed 0.3.0 of 2027-01-15T08:00:00Z; use a newer package, or --downgrade
             0.3.0-SNAPSHOT | 19 | 5 | false | skep.deb has Skep 0.3.0-SNAPSHOT, which is older than the installed 0.3.0; use a newer package, or --downgrade
             0.1.0          | 19 | 0 | false | skep.deb has Skep 0.1.0, which is older than the installed 0.3.0; use a newer package, or --downgrade
-            0.3.0          | 17 | 6 | true  | skep.deb has Skep 0.3.0, which cannot manage a cluster that uses feature level 6; use a newer package
+            0.3.0          | 17 | 6 | true  | skep.deb has Skep 0.3.0 of 2023-11-14T22:13:20Z, which cannot manage a cluster that uses feature level 6; use a newer package
             0.2.0          | 19 | 4 | true  | downgrade from 0.3.0 to 0.2.0 (skep.deb)
             0.2.0          | 19 | 5 | true  | skep.deb has Skep 0.2.0, which cannot manage a cluster that uses feature level 5; use a newer package
             0.1.0          | 19 | 4 | true  | skep.deb has Skep 0.1.0, which cannot manage a cluster that uses feature level 4; use a newer package

@@ -45,6 +45,7 @@ public final class RuntimeProbe {
     private final Path directory;
     private final String cgroupParent;
     private final HostFeatures host;
+    private final AppArmor appArmor;
 
     /**
      * Creates a probe for this host.
@@ -53,9 +54,14 @@ public final class RuntimeProbe {
      * @param cgroupParent parent of the container's cgroup
      */
     public RuntimeProbe(Path directory, String cgroupParent, HostFeatures host) {
+        this(directory, cgroupParent, host, AppArmor.OF_HOST);
+    }
+
+    RuntimeProbe(Path directory, String cgroupParent, HostFeatures host, AppArmor appArmor) {
         this.directory = directory.toAbsolutePath();
         this.cgroupParent = cgroupParent;
         this.host = host;
+        this.appArmor = appArmor;
     }
 
     /** Runs and deletes the container; returns why that failed, on one line. */
@@ -63,6 +69,8 @@ public final class RuntimeProbe {
         try {
             // A killed daemon may have left one.
             cleanUp(program);
+            // After a boot, no container has loaded the default profile yet.
+            appArmor.require(appArmor.profile("", false));
             Files.createDirectories(directory.resolve("rootfs"));
             Files.write(directory.resolve("config.json"), specification(mounts(readOnly)));
             Process process = start(program, "run", "--bundle", directory.toString(), NAME);

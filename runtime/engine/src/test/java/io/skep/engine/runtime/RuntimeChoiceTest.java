@@ -26,6 +26,7 @@ final class RuntimeChoiceTest {
 
     private CgroupParent parent;
     private HostFeatures host = HostFeatures.probe();
+    private AppArmor appArmor = AppArmor.OF_HOST;
 
     @BeforeEach
     void chooseCgroup() throws IOException {
@@ -47,7 +48,7 @@ final class RuntimeChoiceTest {
                 Runtimes.of(Map.of("runc", "runc", "crun", crun), configured, _ -> true),
                 !configured.isEmpty(),
                 host,
-                new RuntimeProbe(directory.resolve("probe"), parent.path(), host));
+                new RuntimeProbe(directory.resolve("probe"), parent.path(), host, appArmor));
     }
 
     /** Returns a crun that first runs a command if it gets an argument. */
@@ -90,6 +91,24 @@ final class RuntimeChoiceTest {
                 .startsWith("runtime crun failed its check: ")
                 .contains(reason)
                 .endsWith("; new containers use runc");
+    }
+
+    /** Uses fake AppArmor kernel files; bin/stock-hosts has the real ones. */
+    @Test
+    void loadsTheAppArmorProfileBeforeTheContainerStarts() throws Exception {
+        // On a host with AppArmor, the container also needs the real profile.
+        appArmor.require(appArmor.profile("", false));
+        Path loaded = directory.resolve("loaded");
+        Path parser = Files.writeString(directory.resolve("parser"), "#!/bin/sh\ncat >" + loaded + "\n");
+        appArmor = new AppArmor(
+                Files.writeString(directory.resolve("enabled"), "Y\n"),
+                Files.createFile(directory.resolve("profiles")),
+                Files.setAttribute(parser, "unix:mode", 0700));
+
+        RuntimeChoice choice = choose(crunWith("run", "grep -q 'profile docker-default' " + loaded + " || exit"), "");
+
+        assertThat(choice.warning()).isEmpty();
+        assertThat(choice.runtimes().defaultName()).isEqualTo("crun");
     }
 
     @Test

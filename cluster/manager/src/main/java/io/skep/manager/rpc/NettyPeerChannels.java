@@ -16,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,7 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
     private static final int CONNECT_MILLIS = 2000;
     private static final int PROBE_MILLIS = 1000;
     private static final int INBOUND_BYTES_MAX = 16 << 20;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     /** Below the time that a command waits for the leader, and enough for a handshake on a slow host. */
     static final Duration READY_TIMEOUT = Duration.ofSeconds(10);
@@ -155,10 +157,23 @@ public final class NettyPeerChannels implements PeerChannels, AutoCloseable {
                 .build();
     }
 
+    /** Waits briefly for the channels to end: a response that the executor rejects would never release its buffers. */
     @Override
-    public synchronized void close() {
-        closed = true;
-        peers.values().forEach(peer -> peer.channel().shutdownNow());
-        peers.clear();
+    public void close() {
+        List<ManagedChannel> channels;
+        synchronized (this) {
+            closed = true;
+            channels = peers.values().stream().map(Peer::channel).toList();
+            peers.clear();
+        }
+        channels.forEach(ManagedChannel::shutdownNow);
+        long endNanos = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
+        try {
+            for (ManagedChannel channel : channels) {
+                channel.awaitTermination(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

@@ -153,7 +153,12 @@ public final class BuildKitServer implements AutoCloseable {
 
     @Override
     public void close() {
-        server.shutdownNow();
+        try {
+            // A request that the executor rejects would never release its buffers.
+            server.shutdownNow().awaitTermination(1, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         executor.shutdownNow();
         var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }

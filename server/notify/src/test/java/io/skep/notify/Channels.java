@@ -51,7 +51,7 @@ final class Channels implements ChannelWorker.Sender {
                 .setPut(ChannelSettings.newBuilder()
                         .setType(type)
                         .setUrl("https://" + server + ".test")
-                        .setDelaySeconds((int) DELAY.toSeconds())));
+                        .setDelaySeconds(DELAY.toSeconds())));
     }
 
     void remove(String name) {

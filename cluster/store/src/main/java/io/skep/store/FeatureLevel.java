@@ -26,8 +26,11 @@ public final class FeatureLevel {
     /** Shipped files, bound ports, shared network namespaces, fixed addresses, aliases, floating address and proxy. */
     public static final int APPLICATIONS = 5;
 
+    /** The observed reachability of tasks, and the identity of a stack's data. */
+    public static final int OBSERVED_APPS = 6;
+
     /** The level of this release. */
-    public static final int CURRENT = APPLICATIONS;
+    public static final int CURRENT = OBSERVED_APPS;
 
     private FeatureLevel() {}
 

@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.control.volume.VolumeRenameSupervisor;
 import io.skep.control.alias.AliasUpdater;
 import io.skep.control.allocator.Allocator;
 import io.skep.control.balance.Rebalancer;
@@ -120,7 +121,7 @@ final class LoopPhases {
                 new StartFirstDrainer(state, slots, restarts),
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
-                new VolumeJobSupervisor(state));
+                new VolumeJobSupervisor(state), new VolumeRenameSupervisor(state));
     }
 
     /**

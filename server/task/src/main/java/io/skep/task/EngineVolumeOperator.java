@@ -76,7 +76,8 @@ final class EngineVolumeOperator implements VolumeOperator {
             case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context));
             case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
-            case KIND_NOT_SET ->
+            case RENAME -> new VolumeRenamer(operation, volumes, users);
+ case KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
                 };

@@ -40,7 +40,8 @@ public final class VolumeCommand implements Runnable {
                 .addSubcommand(new VolumeMoveCommand(terminal))
                 .addSubcommand(new VolumePolicyCommand(terminal))
                 .addSubcommand(new VolumeReleaseCommand(terminal))
-                .addSubcommand(new VolumeRestoreCommand(terminal))
+                .addSubcommand(new VolumeRenameCommand(terminal))
+.addSubcommand(new VolumeRestoreCommand(terminal))
                 .addSubcommand(new VolumeRemoveCommand(terminal));
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.control.volume.VolumeRenames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -20,7 +21,7 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import java.time.Instant;
 
-/** Handles the commands that set the volume policy, and that release, adopt and remove volumes. */
+/** Handles the commands that set the volume policy, and that release, adopt, rename and remove volumes. */
 final class VolumeCommands {
     private final IdSource ids;
 
@@ -40,7 +41,10 @@ final class VolumeCommands {
                 transaction.remove(Kind.VOLUME, command.getName());
             }
             case REMOVE_COPY -> removeCopy(transaction, command);
-            case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+            case RENAME -> {
+ return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
+ }
+ case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(command.getName());
     }
@@ -60,8 +64,7 @@ final class VolumeCommands {
     private static void release(Transaction transaction, Instant now, UpdateVolume command) {
         VolumeRecord volume = require(transaction.state(), command);
         if (volume.getNodeId().isEmpty()
-                && !volume.getAmbiguous()
-                && volume.getFileSystemId().isEmpty()) {
+                && !volume.getAmbiguous() && volume.getRenamedTo().isEmpty() && volume.getFileSystemId().isEmpty()) {
             return;
         }
         VolumeRecord released = VolumeRecords.released(transaction.state(), volume, now);

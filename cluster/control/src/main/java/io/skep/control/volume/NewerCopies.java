@@ -107,6 +107,9 @@ public final class NewerCopies {
         if (VolumeJobs.isActive(volume)) {
             VolumeJobs.fail(transaction, now, latest(volume), reason);
         }
+        if (VolumeRenames.isActive(volume)) {
+            VolumeRenames.fail(transaction, volume.getRename(), reason);
+        }
         return latest(volume);
     }
 

@@ -115,11 +115,7 @@ public final class VolumeAdoption {
 
     /** Writes a record whose owner an administrator chose. Reads all tasks. */
     public static void adoptChosen(Transaction transaction, Instant now, VolumeRecord.Builder volume) {
-        List<Task> tasks = transaction.state().tasks().values().stream()
-                .filter(task -> isAssigned(task)
-                        && NamedMount.of(task).stream()
-                                .anyMatch(mount -> mount.name().equals(volume.getName())))
-                .toList();
+        List<Task> tasks = users(transaction.state(), volume.getName());
         for (String nodeId : new VolumeAdoption(volume.getName(), tasks).nodes(VolumeAdoption::hadContainer)) {
             if (!nodeId.equals(volume.getNodeId())
                     && transaction.state().nodes().get(nodeId) != null) {
@@ -127,6 +123,13 @@ public final class VolumeAdoption {
             }
         }
         claim(transaction, transaction.put(Kind.VOLUME, volume.build()), tasks, _ -> true);
+    }
+
+    /** Returns the assigned tasks that mount a volume, including terminated ones. Reads all tasks. */
+    static List<Task> users(ClusterState state, String name) {
+        return state.tasks().values().stream()
+                .filter(task -> isAssigned(task) && NamedMount.of(task).stream().anyMatch(mount -> mount.name().equals(name)))
+                .toList();
     }
 
     static boolean isAssigned(Task task) {

@@ -85,7 +85,7 @@ public final class VolumeJobSupervisor implements Loop {
                                     ? "it did not finish within "
                                     : "its tasks were stopped for the limit of ")
                             + HumanDuration.format(limit));
-        } else if (job.getPhase() == Phase.STOPPING && haveStopped(state, volume)) {
+        } else if (job.getPhase() == Phase.STOPPING && haveStopped(state, volume.getName())) {
             // Keep the start time, because the limit covers both phases.
             transaction.put(
                     Kind.VOLUME,
@@ -108,8 +108,7 @@ public final class VolumeJobSupervisor implements Loop {
     }
 
     /** A task on a node that is down keeps the data that it has open, which a restore does not change. */
-    private static boolean haveStopped(ClusterState state, VolumeRecord volume) {
-        return VolumeRecords.activeTasks(state, volume.getName()).stream().allMatch(task -> {
+    static boolean haveStopped(ClusterState state, String name) { return VolumeRecords.activeTasks(state, name).stream().allMatch(task -> {
             Node node = state.nodes().get(task.getNodeId());
             return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
         });

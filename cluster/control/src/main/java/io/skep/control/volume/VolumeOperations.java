@@ -51,6 +51,10 @@ public final class VolumeOperations {
         if (VolumeJobs.isActive(volume)) {
             operations.add(VolumeJobs.operation(state, volume));
         }
+        VolumeOperation rename = VolumeRenames.operation(state, volume);
+        if (rename != null) {
+            operations.add(rename);
+        }
         for (StaleCopy copy : volume.getStaleCopiesList()) {
             if (copy.getDeleting()) {
                 operations.add(VolumeOperation.newBuilder()
@@ -143,7 +147,8 @@ public final class VolumeOperations {
         switch (operation.getKindCase()) {
             case SEND, RECEIVE -> new Move(transaction, now, volume.getMove()).report(report);
             case JOB -> VolumeJobs.report(transaction, now, volume, report);
-            case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
+            case RENAME -> VolumeRenames.report(transaction, now, volume.getRename(), report);
+ case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
             default ->
                 throw new IllegalStateException("operation " + operation.getId() + " is not derived from a volume");
         }

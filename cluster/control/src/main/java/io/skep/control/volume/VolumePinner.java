@@ -190,7 +190,7 @@ public final class VolumePinner implements Loop {
                 .setName(mount.name())
                 .setUid(ids.nextId())
                 .setGeneration(1)
-                .setStack(service.getSpec().getAnnotations().getLabelsOrDefault(STACK_LABEL, ""))
+                .setStack(stackOf(service))
                 .putAllLabels(mount.mount().getVolumeOptions().getLabelsMap());
     }
 
@@ -206,12 +206,29 @@ public final class VolumePinner implements Loop {
             }
             return;
         }
+        if (mount.isAnonymous() && awaitsFirstService(state, volume)) {
+            // Only the tasks of its own stack get an anonymous volume.
+            transaction.put(Kind.VOLUME, volume.toBuilder().setStack(stackOf(service)).build());
+            return;
+        }
         // Services that share a volume may label it differently; the record changes only if none has its labels.
         if (!turn.uses.anyUser(state, service, mount, use -> labels(use.mount()).equals(volume.getLabelsMap()))) {
             transaction.put(
                     Kind.VOLUME,
                     volume.toBuilder().clearLabels().putAllLabels(labels(mount)).build());
         }
+    }
+
+    /** Returns whether an administrator has put data under a name that no service has had yet. */
+    private static boolean awaitsFirstService(ClusterState state, VolumeRecord volume) {
+        return volume.getStack().isEmpty()
+                && volume.getData() == VolumeRecord.Data.ADOPTED
+                && !volume.hasMove()
+                && state.tasksOfVolume(volume.getName()).isEmpty();
+    }
+
+    private static String stackOf(Service service) {
+        return service.getSpec().getAnnotations().getLabelsOrDefault(STACK_LABEL, "");
     }
 
     private static Map<String, String> labels(NamedMount mount) {

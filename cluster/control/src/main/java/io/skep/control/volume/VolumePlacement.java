@@ -135,6 +135,13 @@ public final class VolumePlacement {
                 return shared;
             }
         }
+        if (!volume.getRenamedTo().isEmpty()) {
+            return new VolumeObstacle(
+                    "volume " + name + " was renamed to " + volume.getRenamedTo(),
+                    new Choice("deploy the service with the new name", ""),
+                    new Choice("rename it back", "skep volume rename " + volume.getRenamedTo() + " " + name),
+                    release(volume));
+        }
         VolumeObstacle restored = RestoredVolumes.obstacle(state, volume);
         if (restored != null) {
             return restored;

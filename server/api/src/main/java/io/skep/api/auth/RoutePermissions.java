@@ -220,6 +220,8 @@ final class RoutePermissions {
                 "POST /skep/volumes/{name}/move",
                 "DELETE /skep/volumes/{name}/move",
                 "POST /skep/volumes/{name}/release",
+"GET /skep/volumes/{name}/rename",
+"POST /skep/volumes/{name}/rename",
                 "GET /system/df",
                 "GET /swarm",
                 "POST /swarm/init",

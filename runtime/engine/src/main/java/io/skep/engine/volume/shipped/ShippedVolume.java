@@ -1,5 +1,6 @@
 package io.skep.engine.volume.shipped;
 
+import java.nio.file.DirectoryStream;
 import io.skep.common.EngineException;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTreeReader;
@@ -70,6 +71,22 @@ public final class ShippedVolume {
 
     private static Path indexFile(Path data, String tree) {
         return stateDirectory(data).resolve(INDEX + tree);
+    }
+
+    /** Gives another volume the indexes that belong to this data, so that files which were deleted do not return. */
+    public static void copyIndexes(Path fromData, Path toData) throws IOException {
+        if (!Files.isDirectory(stateDirectory(fromData))) {
+            return;
+        }
+        Path state = Files.setAttribute(Files.createDirectories(stateDirectory(toData)), "unix:mode", 0700);
+        try (DirectoryStream<Path> indexes = Files.newDirectoryStream(stateDirectory(fromData), INDEX + "*")) {
+            for (Path index : indexes) {
+                Path copy = state.resolve(index.getFileName());
+                if (!Files.exists(copy)) {
+                    Files.createLink(copy, index);
+                }
+            }
+        }
     }
 
     /** Returns the index that was last applied to a volume, if this node has it. */

@@ -1,0 +1,171 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.http.JsonOut;
+import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.VolumeRenames;
+import io.skep.engine.volume.SharedDataSwap;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeRename;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /skep/volumes/{name}/rename}: starts and follows the rename of a volume. A Skep extension. */
+final class VolumeRenameEndpoints {
+    private static final String PATH = "/skep/volumes/{name}/rename";
+    private static final int KEPT_PREFIX_LENGTH_MAX = 200;
+    private static final Duration WAIT_MAX = Duration.ofSeconds(5);
+
+    private final ClusterProvider clusterProvider;
+
+    VolumeRenameEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    void addTo(Router router) {
+        router.add("POST", PATH, this::start);
+        router.add("GET", PATH, this::inspect);
+    }
+
+    private Reply start(Call call) throws InterruptedException {
+        String from = ClusterVolumeEndpoints.name(call);
+        String to = ClusterVolumeEndpoints.checkedName(call.json().text("Name"));
+        ClusterState state = clusterProvider.cluster().read();
+        VolumeRecord volume = state.volumes().get(from);
+        VolumeRename request = volume != null && VolumeRenames.isActive(volume)
+                ? volume.getRename().toBuilder().setFrom(from).setTo(to).build()
+                : request(state, from, to);
+        String id = clusterProvider
+                .execute(command -> command.setUpdateVolume(
+                        UpdateVolume.newBuilder().setName(from).setRename(request)))
+                .getId();
+        return Reply.json(JsonOut.object(out -> {
+            out.text("ID", id);
+            out.flag("HasBackups", volume != null && volume.hasLastBackup());
+        }));
+    }
+
+    private VolumeRename request(ClusterState state, String from, String to) throws InterruptedException {
+        Node node = holder(state, from);
+        Inventory inventory = inventory(node, List.of());
+        if (inventory.error() != null) {
+            throw new ApiException(409, "cannot rename volume " + from + ": " + inventory.error());
+        }
+        String first = to.substring(0, Math.min(to.length(), KEPT_PREFIX_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
+        String kept = first;
+        for (int count = 2; !inventory.lacks(kept); count++) {
+            kept = first + "-" + count;
+        }
+        return VolumeRename.newBuilder()
+                .setFrom(from)
+                .setTo(to)
+                .setNodeId(node.getId())
+                .setKeptName(kept)
+                .build();
+    }
+
+    private Node holder(ClusterState state, String name) throws InterruptedException {
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume == null || volume.getAmbiguous()) {
+            return onlyHolder(state, name);
+        }
+        Node owner = state.nodes().get(volume.getNodeId());
+        if (owner == null) {
+            String cause = !volume.getRenamedTo().isEmpty()
+                    ? "it was already renamed to " + volume.getRenamedTo()
+                    : volume.getNodeId().isEmpty() ? "no node has its data" : "its node was removed from the swarm";
+            throw new ApiException(409, "cannot rename volume " + name + ": " + cause + "; see \"skep volume ls\"");
+        }
+        return owner;
+    }
+
+    private Node onlyHolder(ClusterState state, String name) throws InterruptedException {
+        List<Node> holders = new NodeVolumes(clusterProvider.cluster())
+                .list(state.nodes().values(), List.of(name)).values().stream()
+                .filter(inventory -> inventory.volumes().containsKey(name))
+                .map(Inventory::node)
+                .toList();
+        if (holders.isEmpty()) {
+            throw ClusterVolumeEndpoints.notFound(name);
+        } else if (holders.size() > 1) {
+            throw new ApiException(409, "cannot rename volume " + name + ": several nodes have a copy; choose one with \"skep volume adopt " + name + " --node NODE\"");
+        }
+        return holders.getFirst();
+    }
+
+    private Inventory inventory(Node node, List<String> names) throws InterruptedException {
+        return Objects.requireNonNull(new NodeVolumes(clusterProvider.cluster())
+                .list(List.of(node), names)
+                .get(node.getId()));
+    }
+
+    /** Waits a few seconds for the end of the rename {@code id} to the name {@code to}. */
+    private Reply inspect(Call call) throws InterruptedException {
+        List<String> names =
+                List.of(ClusterVolumeEndpoints.name(call), ClusterVolumeEndpoints.checkedName(call.query("to")));
+        String id = call.query("id");
+        ClusterAccess cluster = clusterProvider.cluster();
+        var _ = cluster.read();
+        ClusterState state = cluster.awaitLocalState(
+                each -> {
+                    VolumeRecord volume = recordWith(each, names, id);
+                    return volume == null || !VolumeRenames.isActive(volume);
+                },
+                WAIT_MAX);
+        VolumeRecord volume = recordWith(state, names, id);
+        if (volume == null) {
+            throw new ApiException(404, "the result of this rename is no longer known; see \"skep volume ls\"");
+        }
+        VolumeRename rename = volume.getRename();
+        Node node = state.nodes().get(rename.getNodeId());
+        boolean kept = rename.getPhaseValue() >= VolumeRename.Phase.COMPLETED_VALUE
+                && node != null
+                && inventory(node, List.of(rename.getKeptName())).volumes().containsKey(rename.getKeptName());
+        Map<String, Set<String>> services = VolumeRecords.serviceNames(state);
+        return Reply.json(JsonOut.object(out -> {
+            out.text("Phase", rename.getPhase().name().toLowerCase(Locale.ROOT));
+            out.textOrOmit("Error", rename.getError());
+            out.text("Node", node == null ? rename.getNodeId() : DisplayFormat.name(node));
+            out.flag("NodeDown", node == null || NodeVolumes.unreachable(node) != null);
+            out.text("Replaced", kept ? rename.getKeptName() : "");
+            out.object("From", side -> write(side, state, rename.getFrom(), services));
+            out.object("To", side -> write(side, state, rename.getTo(), services));
+        }));
+    }
+
+    /** Either record may be gone once the rename has ended. */
+    private static @Nullable VolumeRecord recordWith(ClusterState state, List<String> names, String id) {
+        return names.stream()
+                .flatMap(name -> Stream.ofNullable(state.volumes().get(name)))
+                .filter(volume ->
+                        volume.hasRename() && volume.getRename().getId().equals(id))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static void write(JsonOut out, ClusterState state, String name, Map<String, Set<String>> services) {
+        VolumeRecord volume = Objects.requireNonNullElse(state.volumes().get(name), VolumeRecord.getDefaultInstance());
+        out.texts("Services", services.getOrDefault(name, Set.of()));
+        out.texts(
+                "StaleCopies",
+                volume.getStaleCopiesList().stream()
+                        .map(copy -> VolumeRecords.nodeName(state, copy.getNodeId()))
+                        .toList());
+    }
+}

@@ -1,6 +1,5 @@
 package io.skep.control;
 
-import io.skep.control.volume.VolumeRenameSupervisor;
 import io.skep.control.alias.AliasUpdater;
 import io.skep.control.allocator.Allocator;
 import io.skep.control.balance.Rebalancer;
@@ -39,6 +38,7 @@ import io.skep.control.volume.VolumeEnforcer;
 import io.skep.control.volume.VolumeJobSupervisor;
 import io.skep.control.volume.VolumeMover;
 import io.skep.control.volume.VolumePinner;
+import io.skep.control.volume.VolumeRenameSupervisor;
 import io.skep.store.ClusterState;
 import java.time.Instant;
 import java.util.List;
@@ -121,7 +121,8 @@ final class LoopPhases {
                 new StartFirstDrainer(state, slots, restarts),
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
-                new VolumeJobSupervisor(state), new VolumeRenameSupervisor(state));
+                new VolumeJobSupervisor(state),
+                new VolumeRenameSupervisor(state));
     }
 
     /**

@@ -77,7 +77,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
             case RENAME -> new VolumeRenamer(operation, volumes, users);
- case KIND_NOT_SET ->
+            case KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
                 };

@@ -234,7 +234,9 @@ public final class FeatureGate {
     }
 
     private static @Nullable Feature of(UpdateVolume change) {
- if (change.hasRename()) { return new Feature("renaming a volume", FeatureLevel.OBSERVED_APPS); }
+        if (change.hasRename()) {
+            return new Feature("renaming a volume", FeatureLevel.OBSERVED_APPS);
+        }
         return change.getPolicy() == VolumeSettings.Policy.PINNED || change.hasAdopt()
                 ? new Feature("pinning volumes", FeatureLevel.VOLUMES)
                 : null;

@@ -109,7 +109,7 @@ final class ServiceCommands {
         if (!request.hasSpec()) {
             throw Lookups.invalidArgument();
         }
-        ServiceSpec spec = checked(state, service.getId(), request.getSpec());
+        ServiceSpec spec = ListOrder.keep(checked(state, service.getId(), request.getSpec()), service.getSpec());
         if (!spec.getAnnotations()
                 .getName()
                 .equals(service.getSpec().getAnnotations().getName())) {

@@ -1,6 +1,5 @@
 package io.skep.control.command;
 
-import io.skep.control.volume.VolumeRenames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -9,6 +8,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeAdoption;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.VolumeRenames;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -42,9 +42,9 @@ final class VolumeCommands {
             }
             case REMOVE_COPY -> removeCopy(transaction, command);
             case RENAME -> {
- return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
- }
- case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+                return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
+            }
+            case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(command.getName());
     }
@@ -64,7 +64,9 @@ final class VolumeCommands {
     private static void release(Transaction transaction, Instant now, UpdateVolume command) {
         VolumeRecord volume = require(transaction.state(), command);
         if (volume.getNodeId().isEmpty()
-                && !volume.getAmbiguous() && volume.getRenamedTo().isEmpty() && volume.getFileSystemId().isEmpty()) {
+                && !volume.getAmbiguous()
+                && volume.getRenamedTo().isEmpty()
+                && volume.getFileSystemId().isEmpty()) {
             return;
         }
         VolumeRecord released = VolumeRecords.released(transaction.state(), volume, now);

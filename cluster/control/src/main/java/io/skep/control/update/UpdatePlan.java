@@ -1,6 +1,5 @@
 package io.skep.control.update;
 
-import io.skep.control.volume.VolumeRenames;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.isolation.IsolationCheck;
 import io.skep.control.job.JobRuns;
@@ -17,6 +16,7 @@ import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.VolumeRenames;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
@@ -158,9 +158,9 @@ final class UpdatePlan {
         for (VolumeRecord volume : volumes) {
             Node owner = before.nodes().get(volume.getNodeId());
             if (VolumeRecords.isMoving(volume) || VolumeJobs.isActive(volume) || VolumeRecords.isReserved(volume)) {
- return "a backup, restore or move of volume " + volume.getName();
- } else if (VolumeRenames.isActive(volume)) {
- return "the rename of volume " + volume.getRename().getFrom();
+                return "a backup, restore or move of volume " + volume.getName();
+            } else if (VolumeRenames.isActive(volume)) {
+                return "the rename of volume " + volume.getRename().getFrom();
             } else if (owner == null || !Nodes.isAvailable(owner)) {
                 return "node " + VolumeRecords.ownerName(before, volume) + " of volume " + volume.getName()
                         + " to be ready and active";

@@ -128,7 +128,9 @@ public final class VolumeAdoption {
     /** Returns the assigned tasks that mount a volume, including terminated ones. Reads all tasks. */
     static List<Task> users(ClusterState state, String name) {
         return state.tasks().values().stream()
-                .filter(task -> isAssigned(task) && NamedMount.of(task).stream().anyMatch(mount -> mount.name().equals(name)))
+                .filter(task -> isAssigned(task)
+                        && NamedMount.of(task).stream()
+                                .anyMatch(mount -> mount.name().equals(name)))
                 .toList();
     }
 

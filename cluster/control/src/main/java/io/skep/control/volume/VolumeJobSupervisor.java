@@ -108,7 +108,8 @@ public final class VolumeJobSupervisor implements Loop {
     }
 
     /** A task on a node that is down keeps the data that it has open, which a restore does not change. */
-    static boolean haveStopped(ClusterState state, String name) { return VolumeRecords.activeTasks(state, name).stream().allMatch(task -> {
+    static boolean haveStopped(ClusterState state, String name) {
+        return VolumeRecords.activeTasks(state, name).stream().allMatch(task -> {
             Node node = state.nodes().get(task.getNodeId());
             return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
         });

@@ -148,7 +148,7 @@ public final class VolumeOperations {
             case SEND, RECEIVE -> new Move(transaction, now, volume.getMove()).report(report);
             case JOB -> VolumeJobs.report(transaction, now, volume, report);
             case RENAME -> VolumeRenames.report(transaction, now, volume.getRename(), report);
- case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
+            case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
             default ->
                 throw new IllegalStateException("operation " + operation.getId() + " is not derived from a volume");
         }

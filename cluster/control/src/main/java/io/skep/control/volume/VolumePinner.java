@@ -208,7 +208,8 @@ public final class VolumePinner implements Loop {
         }
         if (mount.isAnonymous() && awaitsFirstService(state, volume)) {
             // Only the tasks of its own stack get an anonymous volume.
-            transaction.put(Kind.VOLUME, volume.toBuilder().setStack(stackOf(service)).build());
+            transaction.put(
+                    Kind.VOLUME, volume.toBuilder().setStack(stackOf(service)).build());
             return;
         }
         // Services that share a volume may label it differently; the record changes only if none has its labels.

@@ -61,7 +61,9 @@ public final class VolumeRecords {
         VolumeRecord.Builder next = volume.toBuilder()
                 .clearNodeId()
                 .clearNodeName()
-                .clearAmbiguous().clearRenamedTo().setData(VolumeRecord.Data.NEW)
+                .clearAmbiguous()
+                .clearRenamedTo()
+                .setData(VolumeRecord.Data.NEW)
                 .setGeneration(RestoredVolumes.nextGeneration(volume));
         if (volume.hasRestored()) {
             next.getRestoredBuilder().clearConflictNodeId();
@@ -99,7 +101,11 @@ public final class VolumeRecords {
 
     /** Returns whether a record has no purpose but to stop the tasks that still mount a renamed volume. */
     public static boolean isOnlyOldName(VolumeRecord volume) {
-        return !volume.getRenamedTo().isEmpty() && volume.getStaleCopiesCount() == 0 && !volume.hasHold() && !VolumeJobs.isActive(volume) && !isReserved(volume);
+        return !volume.getRenamedTo().isEmpty()
+                && volume.getStaleCopiesCount() == 0
+                && !volume.hasHold()
+                && !VolumeJobs.isActive(volume)
+                && !isReserved(volume);
     }
 
     public static boolean isMoving(VolumeRecord volume) {

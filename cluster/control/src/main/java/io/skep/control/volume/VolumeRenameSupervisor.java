@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a rename begin once the tasks of both names have stopped, and fails one whose node is lost. It removes the record
- * of an old name when no service can return to it.
+ * Lets a rename begin once the tasks of both names have stopped, and fails one whose node is lost. It removes the
+ * record of an old name when no service can return to it.
  *
  * <p>Once the node has been told to begin, only it knows which name has the data. So the rename then waits for a node
  * that is down.
@@ -94,8 +94,7 @@ public final class VolumeRenameSupervisor implements Loop {
         if (node == null) {
             VolumeRenames.fail(transaction, rename, "its node was removed from the swarm");
         } else if (stopping && VolumeRenames.isDown(node)) {
-            VolumeRenames.fail(
-                    transaction, rename, "node " + VolumeRecords.nodeName(state, node.getId()) + " is down");
+            VolumeRenames.fail(transaction, rename, "node " + VolumeRecords.nodeName(state, node.getId()) + " is down");
         } else if (stopping
                 && VolumeJobSupervisor.haveStopped(state, rename.getFrom())
                 && VolumeJobSupervisor.haveStopped(state, rename.getTo())) {

@@ -1,15 +1,15 @@
 package io.skep.control.volume;
 
-import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandException;
-import io.skep.store.FeatureLevel;
+import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
-import io.skep.control.model.ProtoTimes;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -152,7 +152,8 @@ public final class VolumeRenames {
     }
 
     private static void hold(Transaction transaction, Instant now, VolumeRename rename, String name, String reason) {
-        VolumeRecord.Builder next = record(transaction.state(), name).toBuilder().setRename(rename);
+        VolumeRecord.Builder next =
+                record(transaction.state(), name).toBuilder().setRename(rename);
         next.getHoldBuilder().setHolder(rename.getId()).setReason(reason).setSince(ProtoTimes.timestamp(now));
         for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
             if (copy.getNodeId().equals(rename.getNodeId())) {
@@ -212,8 +213,8 @@ public final class VolumeRenames {
     private static void complete(Transaction transaction, Instant now, VolumeRename rename, Node node) {
         ClusterState state = transaction.state();
         VolumeRecord from = record(state, rename.getFrom());
-        VolumeRecord.Builder to = ended(
-                VolumeRecords.withOwner(state, record(state, rename.getTo()), node, now), Phase.COMPLETED);
+        VolumeRecord.Builder to =
+                ended(VolumeRecords.withOwner(state, record(state, rename.getTo()), node, now), Phase.COMPLETED);
         if (to.getStack().isEmpty() && to.getName().startsWith(from.getStack() + "_")) {
             to.setStack(from.getStack());
         }
@@ -221,7 +222,9 @@ public final class VolumeRenames {
         transaction.put(Kind.VOLUME, to.clearLastBackup().clearBackupError().build());
         transaction.put(
                 Kind.VOLUME,
-                ended(VolumeRecords.withoutCopy(VolumeRecords.released(state, from, now), node.getId()), Phase.COMPLETED)
+                ended(
+                                VolumeRecords.withoutCopy(VolumeRecords.released(state, from, now), node.getId()),
+                                Phase.COMPLETED)
                         .setRenamedTo(rename.getTo())
                         .clearBackupError()
                         .build());
@@ -234,7 +237,8 @@ public final class VolumeRenames {
             transaction.put(Kind.VOLUME, next.build());
         }
         VolumeRecord to = record(transaction.state(), rename.getTo());
-        boolean createdForIt = to.getGeneration() == 1 && to.getNodeId().isEmpty() && !to.getAmbiguous() && !to.hasRestored();
+        boolean createdForIt =
+                to.getGeneration() == 1 && to.getNodeId().isEmpty() && !to.getAmbiguous() && !to.hasRestored();
         if (createdForIt && !VolumeRecords.serviceNames(transaction.state()).containsKey(to.getName())) {
             transaction.remove(Kind.VOLUME, to.getName());
         }

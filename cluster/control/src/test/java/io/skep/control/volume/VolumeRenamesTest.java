@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 final class VolumeRenamesTest {
     private static final String DB = "db-id";
 
-    private final TestCluster cluster =
-            new TestCluster(1, skep("a").build(), skep("b").setRole(NodeRole.MANAGER).build());
+    private final TestCluster cluster = new TestCluster(
+            1, skep("a").build(), skep("b").setRole(NodeRole.MANAGER).build());
 
     private static Node.Builder skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
@@ -162,7 +162,8 @@ final class VolumeRenamesTest {
         assertThat(cluster.rejection(rename("old", "old"))).endsWith("the two names are the same");
         cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS));
         assertThat(cluster.rejection(rename("old", "new")))
-                .endsWith("cannot rename volume old: node host-a runs Docker Engine or an older Skep version; upgrade it");
+                .endsWith(
+                        "cannot rename volume old: node host-a runs Docker Engine or an older Skep version; upgrade it");
         assertThat(cluster.state().volumes().get("new")).isNull();
     }
 
@@ -177,7 +178,12 @@ final class VolumeRenamesTest {
     }
 
     private void mount(String name) {
-        cluster.update(DB, spec -> spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource(name));
+        cluster.update(
+                DB,
+                spec -> spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .getMountsBuilder(0)
+                        .setSource(name));
         settle();
     }
 
@@ -198,7 +204,9 @@ final class VolumeRenamesTest {
     }
 
     private List<String> errors() {
-        return cluster.tasksOf(DB).stream().map(task -> task.getStatus().getErr()).toList();
+        return cluster.tasksOf(DB).stream()
+                .map(task -> task.getStatus().getErr())
+                .toList();
     }
 
     private VolumeRecord volume(String name) {

@@ -34,14 +34,25 @@ public final class VolumeUsers {
      */
     public void remove(String name) throws InterruptedException {
         List<Container> users = users(name, _ -> true);
- requireStoppedTasks(users);
- for (Container container : users) { containers.ensureRemoved(container); } volumes.remove(name, true); }
+        requireStoppedTasks(users);
+        for (Container container : users) {
+            containers.ensureRemoved(container);
+        }
+        volumes.remove(name, true);
+    }
 
     /** Throws what {@link #remove} would. */
-    public void requireRemovable(String name) { requireStoppedTasks(users(name, _ -> true)); }
+    public void requireRemovable(String name) {
+        requireStoppedTasks(users(name, _ -> true));
+    }
 
     private static void requireStoppedTasks(List<Container> users) {
- for (Container container : users) { if (!isTask(container.record()) || isRunning(container.record())) { throw EngineException.conflict("it is in use by container " + name(container.record())); } } }
+        for (Container container : users) {
+            if (!isTask(container.record()) || isRunning(container.record())) {
+                throw EngineException.conflict("it is in use by container " + name(container.record()));
+            }
+        }
+    }
 
     private List<Container> users(String name, Predicate<MountPoint> wanted) {
         return containers.all().stream()

@@ -12,8 +12,8 @@ import java.nio.file.StandardCopyOption;
 /**
  * Makes the data of one local volume that of another, without copying. No running container may use either.
  *
- * <p>The target loses its data directory, gets its new generation, and then the source's directory. Each step is durable
- * and can be repeated, and no task starts on a pinned volume that lacks its directory.
+ * <p>The target loses its data directory, gets its new generation, and then the source's directory. Each step is
+ * durable and can be repeated, and no task starts on a pinned volume that lacks its directory.
  */
 public final class VolumeHandover {
     private final Volumes volumes;

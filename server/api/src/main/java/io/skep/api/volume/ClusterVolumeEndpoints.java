@@ -60,7 +60,7 @@ public final class ClusterVolumeEndpoints {
         router.add("POST", "/skep/volumes/{name}/adopt", this::adopt);
         VolumeComparisonEndpoints.addToManager(router, clusterProvider, isAdministrator);
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
-new VolumeRenameEndpoints(clusterProvider).addTo(router);
+        new VolumeRenameEndpoints(clusterProvider).addTo(router);
         new VolumeTransferEndpoints(clusterProvider).addTo(router);
     }
 
@@ -71,10 +71,10 @@ new VolumeRenameEndpoints(clusterProvider).addTo(router);
     /** Returns the volume name in a request's path. */
     static String name(Call call) {
         return checkedName(call.path("name"));
- }
+    }
 
- static String checkedName(String name) {
- if (!NAME.matcher(name).matches()) {
+    static String checkedName(String name) {
+        if (!NAME.matcher(name).matches()) {
             throw new ApiException(400, "invalid volume name: only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed, up to 255");
         }
         return name;

@@ -3,9 +3,9 @@ package io.skep.api.volume;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeRenames;
@@ -98,13 +98,16 @@ final class VolumeRenameEndpoints {
     private Node onlyHolder(ClusterState state, String name) throws InterruptedException {
         List<Node> holders = new NodeVolumes(clusterProvider.cluster())
                 .list(state.nodes().values(), List.of(name)).values().stream()
-                .filter(inventory -> inventory.volumes().containsKey(name))
-                .map(Inventory::node)
-                .toList();
+                        .filter(inventory -> inventory.volumes().containsKey(name))
+                        .map(Inventory::node)
+                        .toList();
         if (holders.isEmpty()) {
             throw ClusterVolumeEndpoints.notFound(name);
         } else if (holders.size() > 1) {
-            throw new ApiException(409, "cannot rename volume " + name + ": several nodes have a copy; choose one with \"skep volume adopt " + name + " --node NODE\"");
+            throw new ApiException(
+                    409,
+                    "cannot rename volume " + name + ": several nodes have a copy; choose one with \"skep volume adopt "
+                            + name + " --node NODE\"");
         }
         return holders.getFirst();
     }

@@ -1,6 +1,5 @@
 package io.skep.engine.volume.shipped;
 
-import java.nio.file.DirectoryStream;
 import io.skep.common.EngineException;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTreeReader;
@@ -13,6 +12,7 @@ import io.skep.linux.OpenDirectory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

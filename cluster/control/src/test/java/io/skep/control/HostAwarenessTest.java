@@ -132,6 +132,38 @@ class HostAwarenessTest {
     }
 
     @Test
+    void aProxiedTaskWithOnlyInternalNetworksNeedsANodeThatConfinesIt() {
+        TestCluster cluster = new TestCluster(1, docker("old", "29.0.0", ""));
+        createNetwork(cluster, "ingress", NetworkSpec.newBuilder().setIngress(true));
+        Network inner = createNetwork(cluster, "inner", NetworkSpec.newBuilder().setInternal(true));
+        Network outer = createNetwork(cluster, "outer", NetworkSpec.newBuilder());
+        cluster.create(proxied("closed", inner));
+        cluster.create(proxied("open", inner, outer));
+        cluster.runUntilIdle();
+
+        assertThat(cluster.running("open-id")).hasSize(1);
+        assertThat(cluster.running("closed-id")).isEmpty();
+        assertThat(why(cluster, "closed")
+                        .findings()
+                        .getFirst()
+                        .rejections()
+                        .getFirst()
+                        .reasons())
+                .singleElement()
+                .asString()
+                .endsWith("proxy routes to a service with only internal networks need Skep with feature level 6");
+    }
+
+    private static Service.Builder proxied(String name, Network... networks) {
+        Service.Builder service = ControlFixtures.service(name, 1);
+        service.getSpecBuilder().getTaskBuilder().setProxyPort(80);
+        for (Network network : networks) {
+            service.getSpecBuilder().getTaskBuilder().addNetworksBuilder().setTarget(network.getId());
+        }
+        return service;
+    }
+
+    @Test
     void swapLimitsKeepTasksOffEnginesThatIgnoreThem() {
         TestCluster cluster = new TestCluster(1, docker("old", "28.5.2", ""));
         Service.Builder service = ControlFixtures.service("web", 2);

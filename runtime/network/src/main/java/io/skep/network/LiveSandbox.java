@@ -6,8 +6,10 @@ import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.Bridges;
+import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Comparator;
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveSandbox {
     private record Dns(EmbeddedDnsServer server, EmbeddedDnsServer.Resolver resolver) {}
+
+    record Route(Subnet destination, InetAddress gateway, String link) {}
 
     private final @Nullable NetworkNamespace namespace;
 
@@ -134,7 +138,15 @@ final class LiveSandbox {
 
     /** Returns the endpoint that has the container's default routes. */
     Optional<SandboxEndpoint> gatewayEndpoint() {
-        return preferredGateway(endpoints().stream());
+        boolean onlyServesProxy = sandbox.getConfined()
+                && endpoints().stream().anyMatch(each -> each.getSettings().getProxyOnly());
+        return onlyServesProxy ? Optional.empty() : preferredGateway(endpoints().stream());
+    }
+
+    Optional<SandboxEndpoint> gatewayBridgeEndpoint() {
+        return endpoints().stream()
+                .filter(each -> each.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE))
+                .findFirst();
     }
 
     /** Returns the endpoint that published ports are forwarded to. On macvlan and ipvlan networks there is no NAT. */
@@ -165,13 +177,41 @@ final class LiveSandbox {
         return gateways().stream().findFirst().map(Subnet::text).orElse("");
     }
 
-    /** Points the container's default routes at its current gateways. */
+    /** Points the container's default routes, and its route to the proxy, at its current gateways. */
     void setDefaultRoutes() throws IOException {
         if (namespace != null) {
             Bridges.setGateways(
                     namespace,
                     gateways(),
                     gatewayEndpoint().map(SandboxEndpoint::getLink).orElse(""));
+        }
+        setProxyRoute();
+    }
+
+    /** The proxy's address belongs to the ingress network, but its connections arrive on the gateway bridge. */
+    Optional<Route> proxyRoute() {
+        return gatewayBridgeEndpoint()
+                .filter(bridge -> !sandbox.getProxyAddress().isEmpty()
+                        && !bridge.getSettings().getGateway().isEmpty())
+                .map(bridge -> new Route(
+                        new Subnet(Subnet.address(sandbox.getProxyAddress()), Integer.SIZE),
+                        Subnet.address(bridge.getSettings().getGateway()),
+                        bridge.getLink()));
+    }
+
+    void setProxyRoute() throws IOException {
+        Route route = proxyRoute().orElse(null);
+        if (route != null) {
+            requireNamespace().run(() -> {
+                try (Netlink netlink = Netlink.open()) {
+                    VxlanLinks.addRoute(
+                            netlink,
+                            route.destination(),
+                            route.gateway(),
+                            netlink.require(route.link()).index());
+                }
+                return true;
+            });
         }
     }
 

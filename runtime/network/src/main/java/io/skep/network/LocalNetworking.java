@@ -162,6 +162,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     /** Updates routes and published ports for the container's current networks. */
     private void syncRoutesAndPorts(LiveSandbox live, ContainerRecord container) throws IOException {
         endpoints.syncGatewayBridge(live, container);
+        new IngressAccess(store).sync(live);
         live.setDefaultRoutes();
         ports.sync(live, container);
     }

@@ -93,6 +93,8 @@ final class NetworkCheck {
                     networks.bridges().addVeth(namespace, veth);
                     if (live.gatewayEndpoint().equals(Optional.of(endpoint))) {
                         live.setDefaultRoutes();
+                    } else if (network.isGatewayBridge()) {
+                        live.setProxyRoute();
                     }
                 });
             }
@@ -140,6 +142,12 @@ final class NetworkCheck {
                         NetworkDiff.RESTART_CONTAINER);
             }
         }
+        live.proxyRoute()
+                .filter(route -> !container.routes(route.destination(), route.gateway()))
+                .ifPresent(route -> differences.add(
+                        differences.container(id),
+                        "route to the HTTPS proxy, " + route.destination() + ", is missing",
+                        NetworkDiff.RESTART_CONTAINER));
         EmbeddedDnsServer.Resolver names = live.resolver();
         if (names != null) {
             compareNames(differences.container(id), namespace, live.sandbox(), names);

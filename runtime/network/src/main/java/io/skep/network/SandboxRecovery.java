@@ -70,6 +70,7 @@ final class SandboxRecovery {
         sandboxes.deleteAllExcept(restored);
         networks.recover(links, published, networksInUse);
         for (LiveSandbox live : sandboxes.all()) {
+            restoreProxyRoute(live);
             try {
                 dns.start(live);
             } catch (IOException e) {
@@ -78,6 +79,17 @@ final class SandboxRecovery {
                         live.containerName(),
                         e.getMessage());
             }
+        }
+    }
+
+    private void restoreProxyRoute(LiveSandbox live) {
+        try {
+            new IngressAccess(networks.store()).restore(live);
+        } catch (IOException e) {
+            LOG.error(
+                    "network: failed to add the route from container {} to the HTTPS proxy: {}",
+                    live.containerName(),
+                    e.getMessage());
         }
     }
 

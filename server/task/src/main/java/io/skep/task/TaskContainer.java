@@ -322,6 +322,8 @@ record TaskContainer(String name, CreateContainer create) {
                                 .setNetworkId(network.getId())
                                 .addAllAliases(attachment.getAliasesList())
                                 .build());
+            } else if (network.getSpec().getIngress()) {
+                networking.putEndpointsConfig(name(network), ingressSettings(task, attachment));
             } else if (TaskNetworks.isOverlay(network)) {
                 networking.putEndpointsConfig(name(network), endpointSettings(attachment));
             } else if (!TaskNetworks.isPredefined(network) || !PREDEFINED_NETWORKS.contains(name(network))) {
@@ -334,6 +336,20 @@ record TaskContainer(String name, CreateContainer create) {
             }
         }
         return networking.build();
+    }
+
+    /**
+     * As in Docker, ingress ports give a task outside access although its networks are internal. The proxy and bound
+     * ports do not.
+     */
+    private static EndpointSettings ingressSettings(Task task, NetworkAttachment attachment) {
+        boolean bound = task.getSpec().getContainer().getHostOptions().getBoundPortsCount() > 0;
+        boolean inboundOnly =
+                task.getNetworksCount() > 1 && (bound || task.getSpec().getProxyPort() != 0);
+        return endpointSettings(attachment).toBuilder()
+                .setInboundOnly(inboundOnly)
+                .setProxyOnly(inboundOnly && !bound && task.getEndpoint().getPortsCount() == 0)
+                .build();
     }
 
     /** Returns the endpoint that the managers allocated to a task in an overlay network. */

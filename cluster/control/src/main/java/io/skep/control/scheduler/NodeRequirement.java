@@ -55,7 +55,7 @@ public record NodeRequirement(
                 generics(reserved),
                 reserved.getNanoCpus() > 0 || reserved.getMemoryBytes() > 0,
                 levels(placement),
-                TaskFeature.usedBy(task.getSpec()),
+                TaskFeature.usedBy(task),
                 task.getSpec().getContainer().getHostOptions());
     }
 

@@ -5,7 +5,9 @@ import io.skep.control.model.EngineVersion;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
+import io.skep.wire.NetworkSpec;
 import io.skep.wire.Node;
+import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +17,10 @@ public enum TaskFeature {
     SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
     SHIPPED_FILES("files from the project directory", SkepLabel.FILES.level(), TaskFeature.NO_DOCKER),
     PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
-    PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER);
+    PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
+    /** Other nodes give every task on the ingress network outside access. */
+    PROXY_TO_INTERNAL(
+            "proxy routes to a service with only internal networks", FeatureLevel.OBSERVED_APPS, TaskFeature.NO_DOCKER);
 
     private static final int NO_DOCKER = 0;
 
@@ -29,7 +34,8 @@ public enum TaskFeature {
         this.dockerMajor = dockerMajor;
     }
 
-    static List<TaskFeature> usedBy(TaskSpec spec) {
+    static List<TaskFeature> usedBy(Task task) {
+        TaskSpec spec = task.getSpec();
         List<TaskFeature> features = new ArrayList<>();
         if (spec.getResources().hasSwapBytes() || spec.getResources().hasMemorySwappiness()) {
             features.add(SWAP_LIMITS);
@@ -39,8 +45,19 @@ public enum TaskFeature {
         }
         if (spec.getProxyPort() != 0) {
             features.add(spec.getProxyNeedsSkep() ? PROXY_BESIDE_PORTS : PROXY);
+            if (hasOnlyInternalNetworks(task)) {
+                features.add(PROXY_TO_INTERNAL);
+            }
         }
         return List.copyOf(features);
+    }
+
+    private static boolean hasOnlyInternalNetworks(Task task) {
+        List<NetworkSpec> own = task.getNetworksList().stream()
+                .map(attachment -> attachment.getNetwork().getSpec())
+                .filter(network -> !network.getIngress())
+                .toList();
+        return !own.isEmpty() && own.stream().allMatch(NetworkSpec::getInternal);
     }
 
     boolean isSupportedBy(Node node) {

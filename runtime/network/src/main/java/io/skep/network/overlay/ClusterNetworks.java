@@ -13,6 +13,7 @@ import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.Pinger;
 import io.skep.network.probe.ProbeTargets;
 import io.skep.network.service.ProxyBackend;
+import io.skep.network.service.ProxyTargets;
 import io.skep.network.service.ServiceNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -501,6 +502,11 @@ public final class ClusterNetworks implements AutoCloseable {
         services.setProxyBackends(backends);
     }
 
+    /** Returns {@link ServiceNetwork#proxyTargets}. */
+    public Map<ProxyBackend, ProxyTargets> proxyTargets() {
+        return services.proxyTargets();
+    }
+
     /** Whether a local endpoint is in DNS and load balancing: it has been announced, and not withdrawn. */
     public synchronized boolean isServing(String networkId, String endpointId) {
         JoinedNetwork joined = networks.get(networkId);
@@ -543,6 +549,14 @@ public final class ClusterNetworks implements AutoCloseable {
     public synchronized Optional<String> name(String networkId, InetAddress address) {
         JoinedNetwork joined = networks.get(networkId);
         return joined == null ? Optional.empty() : joined.names().name(address);
+    }
+
+    /** Returns whether this node is on an overlay network, and no container is announced with that address there. */
+    public synchronized boolean isUnannounced(String networkId, InetAddress address) {
+        JoinedNetwork joined = networks.get(networkId);
+        return joined != null
+                && !joined.network.isNodeLocal()
+                && joined.names().name(address).isEmpty();
     }
 
     // ---- gossip events

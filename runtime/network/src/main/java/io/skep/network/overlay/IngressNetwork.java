@@ -126,7 +126,8 @@ final class IngressNetwork {
                 config.vxlanPort(),
                 config.gatewayBridge(),
                 balancer,
-                joined.network.encrypted());
+                joined.network.encrypted(),
+                joined.network.gateway());
         if (!next.equals(mesh)) {
             services.joinIngress(next);
             mesh = next;

@@ -25,6 +25,11 @@ public record OverlayNetwork(
         return new OverlayNetwork(id, name, List.of(), 0, false, false, false);
     }
 
+    /** Returns the first IPv4 gateway address. No container or node is ever given it. */
+    public InetAddress gateway() {
+        return segments.getFirst().gateways().getFirst().address();
+    }
+
     boolean hasIpv6() {
         return segments.stream().flatMap(each -> each.gateways().stream()).anyMatch(each -> !each.isIpv4());
     }

@@ -104,6 +104,11 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
+    public Map<ProxyBackend, ProxyTargets> proxyTargets() {
+        return mesh.proxyTargets();
+    }
+
+    @Override
     public void compare(NftablesComparison comparison) throws IOException {
         // The rules inside containers are never repaired.
         if (!comparison.differences().isRepairing()) {

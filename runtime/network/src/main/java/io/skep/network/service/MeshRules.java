@@ -18,6 +18,8 @@ final class MeshRules {
              # The backends of the HTTPS proxy, by the first address of their block. These are on the loopback too.
              map proxied { type ipv4_addr : verdict; }
              set closed-proxied { type ipv4_addr; }
+             # The keys of "here" that only proxies send to.
+             set from-proxy { type ipv4_addr . inet_service; }
              map here { type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service; }
              map hosts { type ether_addr : mark; }
              map zones { typeof ether saddr : ct zone; }
@@ -41,6 +43,7 @@ final class MeshRules {
              }
              chain prerouting {
               type nat hook prerouting priority -101; policy accept;
+              iifname "LINK" ip daddr . tcp dport @from-proxy meta mark set PROXY_TAG
               iifname "LINK" dnat ip addr . port to ip daddr . meta l4proto . th dport map @here
               iifname "LINK" ip daddr PROBED icmp type echo-request dnat to BALANCER
               iifname "LINK" drop
@@ -56,6 +59,10 @@ final class MeshRules {
              }
              chain postrouting {
               type nat hook postrouting priority 99; policy accept;
+              # An application must not take the proxy's clients for LAN clients. The task's node sets the final address.
+              oifname "BRIDGE" meta mark PROXY_TAG snat to PROXY_ADDRESS
+              oifname "BRIDGE" ct original ip daddr PROXY_RANGE snat to PROXY_ADDRESS
+              oifname "LINK" ct original ip daddr PROXY_RANGE masquerade
               oifname "LINK" ip saddr 127.0.0.0/8 HOST
               oifname "LINK" ip saddr @own HOST
               oifname "LINK" ip saddr SUBNET masquerade
@@ -63,6 +70,11 @@ final class MeshRules {
               oifname "STOCK" masquerade
               oifname "BRIDGE" ct status dnat ip saddr { 127.0.0.0/8, BALANCER } masquerade
               oifname "BRIDGE" ip saddr SUBNET ct status dnat masquerade
+             }
+             # The task never gets the end of a probe's handshake, so its application is not handed a connection.
+             chain probe {
+              type filter hook output priority filter; policy accept;
+              ip saddr PROXY_PROBE tcp flags & (syn | rst) == 0 drop
              }
              # The host's own firewall lets these links through, so only published ports may pass here.
              chain forward {
@@ -110,6 +122,10 @@ final class MeshRules {
         String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
         return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
                 .replace("PROXY_MASK", ProxyBackend.BLOCK_MASK)
+                .replace("PROXY_RANGE", ProxyBackend.RANGE.toString())
+                .replace("PROXY_ADDRESS", Subnet.text(ingress.proxyAddress()))
+                .replace("PROXY_TAG", "0x" + Integer.toHexString(RoutingMesh.PROXY_MARK))
+                .replace("PROXY_PROBE", Subnet.text(BackendProbe.SOURCE))
                 .replace("LINK", RoutingMesh.LINK)
                 .replace("SUBNET", subnet.toString())
                 .replace("ALIASES", IngressGateway.aliases(subnet).toString())

@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>A port that another process has bound is not published until it is free; other nodes still reach the tasks here.
  *
  * <p>A port that is bound to an address differs only in the first step, which matches that address alone. So does a
- * {@link ProxyBackend}.
+ * {@link ProxyBackend}, whose connections reach the task from {@link Ingress#proxyAddress}.
  *
  * <p>Thread-safe. Changes are batched and applied on the executor.
  */
@@ -88,6 +88,9 @@ final class RoutingMesh {
 
     /** Marks packets for the detour of {@link IngressGateway}. No host has it: its address would be x.0.0.0. */
     static final int HAIRPIN_MARK = MARK;
+
+    /** Marks the first packet of a connection from another node's proxy. No host has it either. */
+    static final int PROXY_MARK = MARK | 0x01000000;
 
     /** Replies from the tunnel and the balancer have sources that this host routes elsewhere. */
     static final String LOOSE_SOURCE_CHECK = "2";
@@ -139,6 +142,8 @@ final class RoutingMesh {
     private final MeshPorts ports;
     private boolean retriesPorts;
     private Set<InetAddress> targets = Set.of();
+    private long revision;
+    private volatile Map<ProxyBackend, ProxyTargets> proxyTargets = Map.of();
 
     RoutingMesh(NetworkNamespace host, PortReservations reservations, NodeConditions conditions, Executor executor) {
         this.host = host;
@@ -183,6 +188,10 @@ final class RoutingMesh {
             proxyBackends = Map.copyOf(backends);
         }
         scheduleUpdate();
+    }
+
+    Map<ProxyBackend, ProxyTargets> proxyTargets() {
+        return proxyTargets;
     }
 
     private void scheduleUpdate() {
@@ -281,6 +290,7 @@ final class RoutingMesh {
             }
             ports.reserve(Map.of());
             targets = Set.of();
+            proxyTargets = Map.of();
         } finally {
             kernel.unlock();
         }
@@ -325,6 +335,7 @@ final class RoutingMesh {
             Set<InetAddress> drained = without(state.applied.enabled(), all.enabled());
             state.applied = all;
             state.unknown = false;
+            proxyTargets = Map.copyOf(all.proxied());
             ports.listen();
             for (int mark : marks) {
                 state.tunnel.deleteMarkedRoute(mark, RULE_PRIORITY);
@@ -400,7 +411,8 @@ final class RoutingMesh {
             Set<VxlanLinks.Peer> peers,
             Set<InetAddress> reached,
             Set<InetAddress> enabled,
-            Set<HostPort> udpPorts) {
+            Set<HostPort> udpPorts,
+            Map<ProxyBackend, ProxyTargets> proxied) {
         DesiredState() {
             this(
                     new ArrayList<>(),
@@ -408,7 +420,8 @@ final class RoutingMesh {
                     new HashSet<>(),
                     new HashSet<>(),
                     new HashSet<>(),
-                    new HashSet<>());
+                    new HashSet<>(),
+                    new HashMap<>());
         }
     }
 
@@ -567,6 +580,9 @@ final class RoutingMesh {
                             "here",
                             Subnet.text(behind) + " . " + port.protocol() + " . " + tunnelPort,
                             Subnet.text(address) + " . " + number);
+                    if (port.isForProxy()) {
+                        rules.element("from-proxy", Subnet.text(behind) + " . " + tunnelPort, "");
+                    }
                 }
                 case Location.SkepNode peer -> {
                     address = behind;
@@ -616,7 +632,7 @@ final class RoutingMesh {
         }
     }
 
-    private static void publishToProxy(
+    private void publishToProxy(
             ProxyBackend backend, Map<List<Port>, List<Task>> tasksByPorts, boolean hasGateway, DesiredState wanted) {
         List<String> targets = new ArrayList<>();
         tasksByPorts.forEach((group, tasks) -> proxyPort(group, backend.targetPort())
@@ -635,6 +651,16 @@ final class RoutingMesh {
                             int number = backend.targetPort();
                             targets.addAll(route(new Port("tcp", number, number), number, open, hasGateway, wanted));
                         }));
+        boolean onDocker = tasksByPorts.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(task -> task.enabled() && task.location() instanceof Location.DockerNode);
+        ProxyTargets known = proxyTargets.get(backend);
+        wanted.proxied()
+                .put(
+                        backend,
+                        known != null && known.addresses().equals(Set.copyOf(targets))
+                                ? known
+                                : new ProxyTargets(Set.copyOf(targets), onDocker, ++revision));
         String address = Subnet.text(backend.address());
         wanted.rules().element("closed-proxied", address, "");
         if (!targets.isEmpty()) {

@@ -96,6 +96,8 @@ public interface ServiceNetwork extends AutoCloseable {
      * @param balancer the namespace that has {@code address} on the ingress network, used to reach tasks on Docker
      *     Engines; null while there is none
      * @param encrypted whether traffic between nodes goes through IPsec
+     * @param proxyAddress the source address of the HTTPS proxy's connections to this node's tasks. It is on the
+     *     ingress network, like the only addresses that tasks on Docker Engines can reply to
      */
     record Ingress(
             Subnet address,
@@ -103,15 +105,23 @@ public interface ServiceNetwork extends AutoCloseable {
             int tunnelPort,
             String bridge,
             @Nullable NetworkNamespace balancer,
-            boolean encrypted) {
-        /** An attachment to an unencrypted ingress network. */
+            boolean encrypted,
+            InetAddress proxyAddress) {
+        /** An attachment to an unencrypted ingress network with the default gateway address. */
         public Ingress(
                 Subnet address,
                 InetAddress tunnelEnd,
                 int tunnelPort,
                 String bridge,
                 @Nullable NetworkNamespace balancer) {
-            this(address, tunnelEnd, tunnelPort, bridge, balancer, false);
+            this(
+                    address,
+                    tunnelEnd,
+                    tunnelPort,
+                    bridge,
+                    balancer,
+                    false,
+                    address.network().at(1));
         }
     }
 
@@ -156,6 +166,9 @@ public interface ServiceNetwork extends AutoCloseable {
 
     /** Sets the services that this node's HTTPS proxy reaches, by id. */
     void setProxyBackends(Map<String, ProxyBackend> backends);
+
+    /** Returns the tasks behind the proxy's backends, as last applied to the kernel; empty without the routing mesh. */
+    Map<ProxyBackend, ProxyTargets> proxyTargets();
 
     /** Compares the kernel with the desired state. */
     void compare(NftablesComparison comparison) throws IOException;

@@ -3,6 +3,7 @@ package io.skep.network.overlay;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.service.ProxyBackend;
+import io.skep.network.service.ProxyTargets;
 import io.skep.network.service.ServiceNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -85,6 +86,11 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     @Override
     public void unpublish(String service) {
         published.remove(service);
+    }
+
+    @Override
+    public Map<ProxyBackend, ProxyTargets> proxyTargets() {
+        return Map.of();
     }
 
     @Override

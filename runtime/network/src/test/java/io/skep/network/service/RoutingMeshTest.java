@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -159,6 +160,73 @@ final class RoutingMeshTest {
             String much = "x".repeat(300_000);
             assertThat(connection.exchange(much)).isEqualTo(much);
         }
+    }
+
+    /** Gives both hosts' proxies a backend for the task on host b, and returns it. */
+    private ProxyBackend proxyToB(int port) throws IOException {
+        ProxyBackend backend = new ProxyBackend(3, port);
+        publishFromB(Port.forProxy(port), new Port("tcp", 8080, port));
+        a.setProxyBackends(Map.of("s1", backend));
+        b.setProxyBackends(Map.of("s1", backend));
+        return backend;
+    }
+
+    @Test
+    void theProxyHasOneAddressWhereverTheTaskRuns() throws IOException {
+        b.join(new Ingress(Subnet.parse("10.9.0.202/24"), InetAddress.ofLiteral("10.0.0.2"), 4789, "gateway", null));
+        a.join(new Ingress(Subnet.parse("10.9.0.201/24"), InetAddress.ofLiteral("10.0.0.1"), 4789, "gateway", null));
+        InetAddress task = InetAddress.ofLiteral("10.9.0.102");
+        List<Port> ports = List.of(Port.forProxy(80), new Port("tcp", 8080, 80));
+        a.publish(
+                "s1",
+                "web",
+                Map.of(ports, List.of(new Task(task, true, at(2, true).location()))));
+        b.publish(
+                "s1",
+                "web",
+                Map.of(ports, List.of(new Task(task, true, here(2, true).location()))));
+        ProxyBackend backend = new ProxyBackend(3, 80);
+        a.setProxyBackends(Map.of("s1", backend));
+        b.setProxyBackends(Map.of("s1", backend));
+
+        for (String proxy : List.of("a", "b")) {
+            assertThat(machines.request(proxy, Subnet.text(backend.address()), 443))
+                    .isEqualTo("task-b 10.9.0.1");
+        }
+        assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-b 10.0.0.100");
+        assertThat(differences()).isEmpty();
+
+        // A task's node of an earlier release keeps the source, which is no LAN address either.
+        machines.run("b", "nft flush set ip skep_mesh from-proxy");
+        assertThat(machines.request("a", Subnet.text(backend.address()), 443)).isEqualTo("task-b 250.9.0.201");
+    }
+
+    private BackendProbe.Result probe(String host, ProxyBackend backend) throws IOException {
+        return machines.get(host).run(() -> BackendProbe.probe(backend, 443));
+    }
+
+    @Test
+    void aProbeNeverReachesTheApplication() throws IOException {
+        ProxyBackend backend = proxyToB(81);
+        long revision = Objects.requireNonNull(a.proxyTargets().get(backend)).revision();
+        assertThat(probe("a", backend)).isEqualTo(BackendProbe.Result.REFUSED);
+
+        try (ServerSocket application = machines.get("task-b").run(() -> new ServerSocket(81))) {
+            assertThat(probe("a", backend)).isEqualTo(BackendProbe.Result.OPEN);
+            assertThat(probe("b", backend)).isEqualTo(BackendProbe.Result.OPEN);
+            try (Socket _ = machines.get("client").run(() -> new Socket("10.0.0.1", 8080));
+                    Socket first = application.accept()) {
+                assertThat(first.getInetAddress().getHostAddress()).isEqualTo("10.0.0.100");
+            }
+            assertThat(machines.run("task-b", "ss -Htn state syn-recv")).isEmpty();
+        }
+
+        a.unpublish("s1");
+        assertThat(Objects.requireNonNull(a.proxyTargets().get(backend)).addresses())
+                .isEmpty();
+        proxyToB(81);
+        assertThat(Objects.requireNonNull(a.proxyTargets().get(backend)).revision())
+                .isNotEqualTo(revision);
     }
 
     private Socket clientAtOnePort() throws IOException {

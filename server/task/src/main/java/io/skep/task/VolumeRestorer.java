@@ -27,8 +27,6 @@ import java.util.function.Supplier;
  * rename. Data that the node had before is kept, under the volume's name with {@code .replaced-TIME}.
  */
 final class VolumeRestorer implements VolumeJobWorker.Job {
-    private static final int KEPT_NAME_LENGTH_MAX = 200;
-
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
@@ -61,17 +59,17 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
                 .findAny()
                 .orElse(null);
         if (existing == null) {
-            var _ = staging.install(staged, request);
+            VolumeGeneration.markUnclaimed(staging.install(staged, request));
             return snapshot;
         }
         if (!VolumeGeneration.appliesTo(existing)) {
             throw new IOException("its volume " + name + " has a driver or a device; remove that volume first");
         }
+        VolumeGeneration.markUnclaimed(existing);
         // After a restart this may be a second run, and the first run's report can complete the job at any time.
         VolumeGeneration generation = VolumeGeneration.of(existing);
         tasks.requireStopped();
-        String keptName =
-                name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
+        String keptName = staging.keptName(name);
         Volume kept = staging.install(
                 staged, CreateVolume.newBuilder().setName(keptName).build());
         try {

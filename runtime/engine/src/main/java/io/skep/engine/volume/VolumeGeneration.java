@@ -86,6 +86,16 @@ public record VolumeGeneration(String uid, long number) {
         AtomicFiles.write(file(volume), (uid + " " + number + "\n").getBytes(StandardCharsets.ISO_8859_1));
     }
 
+    /**
+     * Protects imported or restored data like a pinned volume's until its first task marks it. No record has this mark's
+     * UID, so it counts as no generation.
+     */
+    public static void markUnclaimed(Volume volume) throws IOException {
+        if (!isMarked(volume)) {
+            new VolumeGeneration("unclaimed", 0).mark(volume);
+        }
+    }
+
     /** Returns whether a volume has a mark, readable or not. */
     public static boolean isMarked(Volume volume) {
         return appliesTo(volume) && Files.exists(file(volume));

@@ -113,9 +113,11 @@ public final class VolumeStaging {
                 CreateVolume.newBuilder().setName(name).setDriver(Volumes.LOCAL).build());
         Path data = Path.of(volume.getMountpoint());
         if (!VolumeGeneration.appliesTo(volume) || VolumeGeneration.hasLostData(volume) || isEmpty(data)) {
-            var _ = install(staged, CreateVolume.newBuilder().setName(name).build());
+            VolumeGeneration.markUnclaimed(
+                    install(staged, CreateVolume.newBuilder().setName(name).build()));
             return "";
         }
+        VolumeGeneration.markUnclaimed(volume);
         Volume kept = install(
                 staged, CreateVolume.newBuilder().setName(keptName(name)).build());
         PathExchange.exchange(data, Path.of(kept.getMountpoint()));

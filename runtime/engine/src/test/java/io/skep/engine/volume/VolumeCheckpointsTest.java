@@ -91,6 +91,25 @@ final class VolumeCheckpointsTest {
         assertThatThrownBy(() -> restart().checkpoints().exists(volume, "..")).hasMessageContaining("invalid");
     }
 
+    @Test
+    void recognizesWhatARollbackOrAnImportSetsAside() throws Exception {
+        Volume volume = failedUpdate();
+        Volumes volumes = restart();
+        volumes.checkpoints().restore(volume, "one", ".failed-20260301T030000Z");
+        for (String name : List.of("db", "db", "db.replaced-by-hand")) {
+            Path staged = Files.createDirectory(volumes.staging().openImport(name).resolve("tree"));
+            Files.writeString(staged.resolve("file"), "imported");
+            var _ = volumes.staging().replace(staged, name);
+        }
+
+        assertThat(restart().all()).filteredOn(SetAsideVolumes::includes).hasSize(3);
+        assertThat(restart().all())
+                .filteredOn(each -> !SetAsideVolumes.includes(each))
+                .allMatch(VolumeGeneration::isMarked)
+                .extracting(Volume::getName)
+                .containsExactly("db", "db.replaced-by-hand");
+    }
+
     private Volume failedUpdate() throws IOException {
         Volumes volumes = restart();
         Volume volume = volumes.create(

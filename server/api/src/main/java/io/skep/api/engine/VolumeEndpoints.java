@@ -10,6 +10,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.SetAsideVolumes;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.node.SwarmNode;
@@ -50,12 +51,17 @@ public final class VolumeEndpoints {
                 .filter(volume -> filters.matchesExactly("driver", volume.getDriver())
                         && filters.matchesPattern("name", volume.getName())
                         && filters.matchesLabels("label", volume.getLabelsMap())
-                        && (!filters.has("dangling") || filters.flag("dangling") != volumes.isUsed(volume.getName())))
+                        && (!filters.has("dangling") || filters.flag("dangling") == isDangling(volume)))
                 .toList();
         return Reply.json(JsonOut.object(out -> {
             out.array("Volumes", found, (each, volume) -> each.fields(RecordJson.fields(volume)));
             out.textsOrNull("Warnings", warnings);
         }));
+    }
+
+    /** Scripts pass the dangling volumes to "docker volume rm", which names none of them. */
+    private boolean isDangling(Volume volume) {
+        return !volumes().isUsed(volume.getName()) && !isSetAside(volume);
     }
 
     private Reply create(Call call) {
@@ -88,7 +94,15 @@ public final class VolumeEndpoints {
 
     /** A pinned volume is unused between two tasks and after its stack is removed, and must outlast both. */
     private boolean isPinned(Volume volume) {
-        return VolumeGeneration.isMarked(volume) && node.status().state() != SwarmNode.LocalState.INACTIVE;
+        return VolumeGeneration.isMarked(volume) && isInSwarm();
+    }
+
+    private boolean isSetAside(Volume volume) {
+        return SetAsideVolumes.includes(volume) && isInSwarm();
+    }
+
+    private boolean isInSwarm() {
+        return node.status().state() != SwarmNode.LocalState.INACTIVE;
     }
 
     private Reply prune(Call call) {
@@ -96,7 +110,7 @@ public final class VolumeEndpoints {
         boolean all = call.version().before(1, 42) || (filters.has("all") && filters.flag("all"));
         Volumes.PruneReport pruned = volumes().prune(volume -> {
             Map<String, String> labels = volume.getLabelsMap();
-            return (all || labels.containsKey(ANONYMOUS)) && filters.matchesPruneLabels(labels) && !isPinned(volume);
+            return (all || labels.containsKey(ANONYMOUS)) && filters.matchesPruneLabels(labels) && !isPinned(volume) && !isSetAside(volume);
         });
         return Reply.json(JsonOut.object(out -> {
             out.texts("VolumesDeleted", pruned.names());

@@ -265,6 +265,13 @@ class BackupRestoreTest {
                 .expect();
         assertThat(worker.exec("sqlite3", kept + "/db", "select * from rows").lines())
                 .contains(newer);
+        worker.docker("volume", "prune", "--all", "--force").expect();
+        assertThat(worker.docker("volume", "ls", "-q", "--filter=dangling=true").expect())
+                .isEmpty();
+        String name = worker.docker("volume", "ls", "-q", "--filter=name=shop_data.replaced-")
+                .expect();
+        assertThat(kept).contains("/" + name + "/");
+        worker.docker("volume", "rm", name).expect();
     }
 
     @Test

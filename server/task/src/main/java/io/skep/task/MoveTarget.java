@@ -79,7 +79,7 @@ final class MoveTarget implements VolumeWorker {
      */
     private void requireReplaceable() throws IOException {
         List<String> existing =
-                volumes.get().all().stream().map(Volume::getName).toList();
+                volumes.get().all().stream().filter(volume -> !VolumeGeneration.isVacant(volume)).map(Volume::getName).toList();
         for (VolumeClaim claim : operation.getVolumesList()) {
             String name = claim.getName();
             if (existing.contains(name)
@@ -90,7 +90,7 @@ final class MoveTarget implements VolumeWorker {
             List<ContainerRecord> running = users.get().running(name, _ -> true);
             if (!running.isEmpty()) {
                 throw new IOException("container " + VolumeUsers.name(running.getFirst())
-                        + " uses its old copy of volume " + name + "; stop it, and start the move again");
+                        + " uses its copy of volume " + name + "; stop it, and start the move again");
             }
         }
     }

@@ -58,7 +58,7 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
                 .filter(volume -> volume.getName().equals(name))
                 .findAny()
                 .orElse(null);
-        if (existing == null) {
+        if (existing == null || VolumeGeneration.isVacant(existing)) {
             VolumeGeneration.markUnclaimed(staging.install(staged, request));
             return snapshot;
         }

@@ -38,6 +38,18 @@ public record VolumeGeneration(String uid, long number) {
         return appliesTo(volume) && !Files.isDirectory(Path.of(volume.getMountpoint()));
     }
 
+    /**
+     * Returns whether a volume is no copy of any data: it is empty, and was never a pinned volume. A container creates
+     * such a volume when it names one that is on another node.
+     */
+    public static boolean isVacant(Volume volume) {
+        try {
+            return appliesTo(volume) && !isMarked(volume) && VolumeStaging.isEmpty(Path.of(volume.getMountpoint()));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Returns the mark of a volume, or null if it has none. */
     public static @Nullable VolumeGeneration of(Volume volume) throws IOException {
         return appliesTo(volume) ? read(file(volume)) : null;

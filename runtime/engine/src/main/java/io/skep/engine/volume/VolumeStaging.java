@@ -77,14 +77,18 @@ public final class VolumeStaging {
     }
 
     /**
-     * Durably makes a staged directory, whose content is on disk, the data of a volume. A missing volume is created.
-     * The former data of an existing one, which no running container may use, is deleted with the staging directory.
+     * Durably makes a staged directory, whose content is on disk, the data of a volume. A missing volume is created,
+     * and a vacant one gets the labels. The former data of an existing one, which no running container may use, is deleted with the staging directory.
      */
     public Volume install(Path staged, CreateVolume request) throws IOException {
         Volume volume =
                 volumes.create(request.toBuilder().setDriver(Volumes.LOCAL).build());
         if (!VolumeGeneration.appliesTo(volume)) {
             throw new IOException("volume " + volume.getName() + " has a device on this node; remove it first");
+        }
+        if (VolumeGeneration.isVacant(volume)
+                && !volume.getLabelsMap().entrySet().containsAll(request.getLabelsMap().entrySet())) {
+            volume = volumes.addLabels(volume.getName(), request.getLabelsMap());
         }
         Path data = Path.of(volume.getMountpoint());
         if (Files.exists(data)) {

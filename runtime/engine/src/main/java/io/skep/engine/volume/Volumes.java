@@ -281,6 +281,15 @@ public final class Volumes {
         }
     }
 
+    /** Adds labels to a local volume. */
+    Volume addLabels(String name, Map<String, String> labels) throws IOException {
+        try (var _ = locks.lock(name)) {
+            Volume labelled = local.create(require(name).toBuilder().putAllLabels(labels).build());
+            byName.put(name, labelled);
+            return labelled;
+        }
+    }
+
     private Volume.Builder toVolume(CreateVolume request) {
         boolean labelledShared =
                 request.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(SharedVolumeTerms.SHARED);

@@ -53,8 +53,8 @@ public final class ContainerEndpoints {
         this.engineProvider = engineProvider;
     }
 
-    public void addTo(Router router) {
-        router.add("POST", "/containers/create", this::create);
+    public void addTo(Router router, PinnedElsewhere pinned) {
+        router.add("POST", "/containers/create", call -> create(call, pinned));
         router.add("POST", "/containers/prune", this::prune);
     }
 
@@ -94,7 +94,7 @@ public final class ContainerEndpoints {
 
     // ---- one container
 
-    private Reply create(Call call) {
+    private Reply create(Call call, PinnedElsewhere pinned) {
         CreateContainer request = RecordJson.read(call, CreateContainer.getDefaultInstance());
         if (call.body().isEmpty() || request.getConfig().equals(Config.getDefaultInstance())) {
             throw new ApiException(400, "config cannot be empty in order to create a container");
@@ -130,6 +130,7 @@ public final class ContainerEndpoints {
         if (host.getNetworkMode().equals("host") && (host.getPortBindingsCount() > 0 || host.getPublishAllPorts())) {
             warnings.add("Published ports are discarded when using host network mode");
         }
+        warnings.addAll(pinned.warnings(created.record()));
         warnings.addAll(deprecations(request.getConfig(), host.build(), call.version()));
         return Reply.json(201, JsonOut.object(out -> {
             out.text("Id", created.id());

@@ -14,6 +14,7 @@ import io.skep.engine.volume.SetAsideVolumes;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.node.SwarmNode;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,10 +25,12 @@ public final class VolumeEndpoints {
 
     private final EngineProvider engineProvider;
     private final SwarmNode node;
+    private final PinnedElsewhere pinned;
 
-    public VolumeEndpoints(EngineProvider engineProvider, SwarmNode node) {
+    public VolumeEndpoints(EngineProvider engineProvider, SwarmNode node, PinnedElsewhere pinned) {
         this.engineProvider = engineProvider;
         this.node = node;
+        this.pinned = pinned;
     }
 
     public void addTo(Router router) {
@@ -66,11 +69,22 @@ public final class VolumeEndpoints {
 
     private Reply create(Call call) {
         return Reply.json(
-                201, RecordJson.object(volumes().create(RecordJson.read(call, CreateVolume.getDefaultInstance()))));
+                201, RecordJson.object(withWarning(volumes().create(RecordJson.read(call, CreateVolume.getDefaultInstance())))));
     }
 
     private Reply inspect(Call call) {
-        return Reply.json(RecordJson.object(volumes().inspect(call.path("name"))));
+        return Reply.json(RecordJson.object(withWarning(volumes().inspect(call.path("name")))));
+    }
+
+    /** The API has no warnings for volumes, so it goes where a driver's status would be. */
+    private Volume withWarning(Volume volume) {
+        return pinned.warning(volume.getName())
+                .filter(_ -> volume.getStatus().isEmpty())
+                .map(warning -> JsonOut.object(out -> out.text("Warning", warning)))
+                .map(json -> volume.toBuilder()
+                        .setStatus(new String(json, StandardCharsets.UTF_8))
+                        .build())
+                .orElse(volume);
     }
 
     private Reply update(Call call) {

@@ -54,6 +54,7 @@ public final class LocalVolumeEndpoints {
         LocalVolume.Builder described = LocalVolume.newBuilder()
                 .setName(volume.getName())
                 .setExternal(!VolumeGeneration.appliesTo(volume))
+                .setVacant(VolumeGeneration.isVacant(volume))
                 .putAllLabels(volume.getLabelsMap());
         if (!described.getExternal()) {
             described.setCreatedAt(ProtoTimes.timestamp(Instant.parse(volume.getCreatedAt())));

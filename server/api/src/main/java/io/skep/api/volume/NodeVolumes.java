@@ -53,6 +53,12 @@ final class NodeVolumes {
             Node node,
             Map<String, LocalVolume> volumes,
             @Nullable String error) {
+        /** Returns whether the node has a volume that is not vacant. */
+        boolean hasData(String name) {
+            LocalVolume volume = volumes.get(name);
+            return volume != null && !volume.getVacant();
+        }
+
         /** Returns whether the node responded and does not have a volume. */
         boolean lacks(String name) {
             return error == null && !volumes.containsKey(name);

@@ -127,7 +127,7 @@ final class VolumeListing {
                             volume.getAmbiguous() ? "ambiguous" : "stale")));
         }
         inventories.forEach((nodeId, inventory) -> {
-            if (inventory.volumes().containsKey(name)
+            if ((volume == null ? inventory.volumes().containsKey(name) : inventory.hasData(name))
                     && copies.stream().noneMatch(copy -> copy.nodeId().equals(nodeId))) {
                 copies.add(copy(name, nodeId, DisplayFormat.name(inventory.node()), "unpinned"));
             }

@@ -18,7 +18,10 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import io.skep.wire.VolumeSurvey;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -74,13 +77,13 @@ public final class VolumeSurveyor {
                 volumes.gaps());
     }
 
-    /** Returns whether a node reports that it has a volume, or the host path of a bind's record. */
+    /** Returns whether a node reports that it has the data of a volume, or the host path of a bind's record. */
     public boolean hasCopy(Node node, VolumeRecord volume) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
         return volume.getHostPath().isEmpty()
                 ? new NodeVolumes(cluster)
                         .list(List.of(node), List.of(volume.getName())).values().stream()
-                                .anyMatch(inventory -> inventory.volumes().containsKey(volume.getName()))
+                                .anyMatch(inventory -> inventory.hasData(volume.getName()))
                 : NodePaths.survey(cluster, List.of(node), Set.of(volume.getHostPath())).stream()
                         .anyMatch(VolumeSurvey.Path::getExists);
     }
@@ -116,6 +119,20 @@ public final class VolumeSurveyor {
         return names;
     }
 
+    /**
+     * Returns the volumes that certainly exist on one node only. Any other vacant volume must not compete with the data,
+     * but the only one chooses the node, as after {@code docker volume create}.
+     */
+    private static Set<String> uniqueNames(Collection<Inventory> inventories) {
+        if (inventories.stream().anyMatch(inventory -> inventory.error() != null)) {
+            return Set.of();
+        }
+        Map<String, Integer> counts = new HashMap<>();
+        inventories.forEach(inventory -> inventory.volumes().keySet().forEach(name -> counts.merge(name, 1, Integer::sum)));
+        counts.values().removeIf(count -> count > 1);
+        return counts.keySet();
+    }
+
     private static Result survey(ClusterAccess cluster, ClusterState state, Set<String> names)
             throws InterruptedException {
         if (names.isEmpty()) {
@@ -123,8 +140,10 @@ public final class VolumeSurveyor {
         }
         VolumeSurvey.Builder survey = VolumeSurvey.newBuilder();
         List<String> gaps = new ArrayList<>();
-        for (Inventory inventory :
-                new NodeVolumes(cluster).list(state.nodes().values(), names).values()) {
+        Collection<Inventory> inventories =
+                new NodeVolumes(cluster).list(state.nodes().values(), names).values();
+        Set<String> unique = uniqueNames(inventories);
+        for (Inventory inventory : inventories) {
             String error = inventory.error();
             if (error != null) {
                 gaps.add(error);
@@ -132,13 +151,16 @@ public final class VolumeSurveyor {
             }
             survey.addNodeIds(inventory.node().getId());
             for (LocalVolume volume : inventory.volumes().values()) {
+                boolean exempt = volume.getExternal()
+                        || volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(NamedMount.EPHEMERAL);
+                if (volume.getVacant() && !exempt && !unique.contains(volume.getName())) {
+                    continue;
+                }
                 survey.addCopies(VolumeSurvey.Copy.newBuilder()
                         .setName(volume.getName())
                         .setNodeId(inventory.node().getId())
                         .setCreatedAt(volume.getCreatedAt())
-                        .setExempt(volume.getExternal()
-                                || volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "")
-                                        .equals(NamedMount.EPHEMERAL)));
+                        .setExempt(exempt));
             }
         }
         return new Result(survey.build(), gaps);

@@ -126,11 +126,15 @@ final class VolumeTransferEndpoints {
     }
 
     private List<Node> holders(ClusterState state, String name) throws InterruptedException {
-        return new NodeVolumes(clusterProvider.cluster())
+        List<NodeVolumes.Inventory> found = new NodeVolumes(clusterProvider.cluster())
                 .list(state.nodes().values(), List.of(name)).values().stream()
                         .filter(inventory -> inventory.volumes().containsKey(name))
-                        .map(NodeVolumes.Inventory::node)
                         .toList();
+        boolean allVacant = found.stream().noneMatch(inventory -> inventory.hasData(name));
+        return found.stream()
+                .filter(inventory -> allVacant || inventory.hasData(name))
+                .map(NodeVolumes.Inventory::node)
+                .toList();
     }
 
     private static Node only(List<Node> holders, String name) {

@@ -99,6 +99,11 @@ class PinnedVolumeFaultsTest {
                 .contains("volume a-data is not pinned", "skep volume policy pinned");
         onDocker.create(manager, "src=b-data", "--constraint", "node.hostname==pin3");
         manager.docker("volume", "create", "a-data").expect();
+        String copy = manager.docker("volume", "inspect", "-f", "{{.Mountpoint}}", "a-data")
+                .expect();
+        manager.exec("touch", copy + "/other").expect();
+        // An empty volume is no copy.
+        skep.docker("volume", "create", "b-data").expect();
         assertNothingLost();
 
         Shell.Result switched = manager.skep("volume", "policy", "pinned");
@@ -111,6 +116,7 @@ class PinnedVolumeFaultsTest {
                         "a-data pinned pin1 stale SIZE - -",
                         "b-data pinned pin3 current - b -");
 
+        skep.docker("volume", "rm", "b-data").expect();
         manager.skep("volume", "rm", "a-data", "--node", "pin1").expect();
         assertThat(manager.docker("volume", "ls", "-q").expect()).isEmpty();
     }

@@ -115,12 +115,31 @@ class VolumeMoveTest {
     @Test
     @Order(1)
     void refusesToOverwriteAnUnrelatedVolume() {
-        manager.docker("volume", "create", "files").expect();
+        manager.docker("run", "--rm", "-v", "files:/files", SqliteWriter.IMAGE, "touch", "/files/unrelated")
+                .expect();
         assertThat(client.skep("volume", "move", "data", "--to", manager.name()).expectFailure())
                 .contains(
                         "node move3: it already has an unrelated volume files",
                         "Volumes data, files stay on node move4");
         assertThat(manager.docker("volume", "rm", "files").expect()).isEqualTo("files");
+    }
+
+    /** Leaves a stopped container with an empty volume {@code data} on the next move's target. */
+    @Test
+    @Order(1)
+    void aContainerOnAnotherNodeIsWarnedAndItsEmptyVolumeIsNoCopy() {
+        String warning = "volume data is pinned to node move4";
+        Shell.Result run = manager.docker("run", "-v", "data:/data", SqliteWriter.IMAGE, "ls", "/data");
+        assertThat(run.expect()).isEmpty();
+        assertThat(run.err()).contains("WARNING: " + warning, "skep volume export data DIR");
+        assertThat(manager.docker("create", "--mount", "src=data,dst=/data", SqliteWriter.IMAGE, "true")
+                        .err())
+                .contains(warning);
+        assertThat(manager.docker("volume", "inspect", "-f", "{{.Status.Warning}}", "data")
+                        .expect())
+                .contains(warning);
+        assertThat(client.skep("volume", "inspect", "data").expect()).doesNotContain(manager.name());
+        assertThat(client.skep("status").out()).doesNotContain("copy");
     }
 
     @Test
@@ -132,7 +151,13 @@ class VolumeMoveTest {
         assertThat(manager.docker("volume", "inspect", "-f", "{{.Labels.purpose}}", "data")
                         .expect())
                 .isEqualTo("test");
+        assertThat(manager.docker("run", "--rm", "-v", "data:/data:ro", SqliteWriter.IMAGE, "true")
+                        .err())
+                .doesNotContain("WARNING");
+        manager.docker("container", "prune", "--force").expect();
 
+        worker.docker("container", "prune", "--force").expect();
+        worker.docker("volume", "prune", "--all", "--force").expect();
         assertThat(worker.docker("volume", "ls", "-q").lines()).containsExactly("data", "files");
         client.skep("volume", "rm", "files", "--node", worker.name()).expect();
         assertThat(worker.docker("volume", "ls", "-q").lines()).containsExactly("data");

@@ -78,8 +78,10 @@ final class MoveTarget implements VolumeWorker {
      * volumes to it before the last pass.
      */
     private void requireReplaceable() throws IOException {
-        List<String> existing =
-                volumes.get().all().stream().filter(volume -> !VolumeGeneration.isVacant(volume)).map(Volume::getName).toList();
+        List<String> existing = volumes.get().all().stream()
+                .filter(volume -> !VolumeGeneration.isVacant(volume))
+                .map(Volume::getName)
+                .toList();
         for (VolumeClaim claim : operation.getVolumesList()) {
             String name = claim.getName();
             if (existing.contains(name)
@@ -89,8 +91,8 @@ final class MoveTarget implements VolumeWorker {
             }
             List<ContainerRecord> running = users.get().running(name, _ -> true);
             if (!running.isEmpty()) {
-                throw new IOException("container " + VolumeUsers.name(running.getFirst())
-                        + " uses its copy of volume " + name + "; stop it, and start the move again");
+                throw new IOException("container " + VolumeUsers.name(running.getFirst()) + " uses its copy of volume "
+                        + name + "; stop it, and start the move again");
             }
         }
     }

@@ -192,6 +192,15 @@ public enum SkepLabel {
             "mount targets, separated by commas",
             "these mounts are not reported as"
                     + " [unprotected](../operations/volume-backups.md#what-is-backed-up), and safe updates do not copy them"),
+    BACKUP_ELSEWHERE(
+            "io.skep.backup.elsewhere",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "mount targets, separated by commas",
+            "these mounts are not reported as [unprotected](../operations/volume-backups.md#what-is-backed-up), but"
+                    + " safe updates still protect them"),
     BACKUP_MOUNTS(
             "io.skep.backup.mounts",
             List.of(SERVICE),

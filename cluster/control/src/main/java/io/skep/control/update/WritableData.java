@@ -163,7 +163,8 @@ final class WritableData {
                 && service.getSpec().getTask().getContainer().getMountsList().stream()
                         .noneMatch(mount -> isAt(mount, target) && BackupLabels.isDisposable(mount))) {
             obstacles.add(target + " of service " + DisplayFormat.serviceName(service) + " cannot be copied: " + problem
-                    + ", or list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key());
+                    + ", or list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key()
+                    + " if it needs no rollback");
         }
     }
 }

@@ -46,17 +46,22 @@ public final class BackupLabels {
     public static void check(ServiceSpec spec) {
         check(spec.getAnnotations().getLabelsMap());
         BackupMounts.check(spec);
-        for (String target : disposableTargets(spec)) {
+        checkTargets(spec, SkepLabel.BACKUP_DISPOSABLE);
+        checkTargets(spec, SkepLabel.BACKUP_ELSEWHERE);
+        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
+            check(mount.getVolumeOptions().getLabelsMap());
+        }
+    }
+
+    private static void checkTargets(ServiceSpec spec, SkepLabel label) {
+        for (String target : targets(spec, label)) {
             // The second form is for Windows containers.
             if (!target.matches("(?s)/.*|[A-Za-z]:.*")) {
                 throw new CommandException(
                         Code.INVALID_ARGUMENT,
-                        "invalid value \"" + target + "\" for label " + SkepLabel.BACKUP_DISPOSABLE.key()
+                        "invalid value \"" + target + "\" for label " + label.key()
                                 + ": list the absolute paths of mounts in the container, separated by commas");
             }
-        }
-        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
-            check(mount.getVolumeOptions().getLabelsMap());
         }
     }
 
@@ -105,8 +110,17 @@ public final class BackupLabels {
 
     /** Returns the mount targets that a service's label declares disposable. */
     public static List<String> disposableTargets(ServiceSpec spec) {
+        return targets(spec, SkepLabel.BACKUP_DISPOSABLE);
+    }
+
+    /** Returns the mount targets whose data matters, and has a backup that Skep does not make. */
+    public static List<String> targetsBackedUpElsewhere(ServiceSpec spec) {
+        return targets(spec, SkepLabel.BACKUP_ELSEWHERE);
+    }
+
+    private static List<String> targets(ServiceSpec spec, SkepLabel label) {
         return Stream.of(spec.getAnnotations()
-                        .getLabelsOrDefault(SkepLabel.BACKUP_DISPOSABLE.key(), "")
+                        .getLabelsOrDefault(label.key(), "")
                         .split(","))
                 .map(String::strip)
                 .filter(target -> !target.isEmpty())
@@ -114,7 +128,7 @@ public final class BackupLabels {
                 .toList();
     }
 
-    /** Whether the labels of a service say that the data at a mount target needs no backup. */
+    /** Whether the labels of a service say that the data at a mount target needs neither backup nor rollback. */
     public static boolean isDisposable(Service service, String target) {
         return mode(service).equals("off")
                 || disposableTargets(service.getSpec()).contains(cleanPath(target));

@@ -40,6 +40,7 @@ class LabelRulesTest {
             backup | volume | stop | 0 |
             backup.command | service | dump | 0 |
             backup.disposable | service | /cache | 0 |
+            backup.elsewhere | service | /data | 0 |
             backup.mounts | service | /data | 5 |
             binds | service | locate | 5 |
             binds.create | service | /srv | 0 |

@@ -159,6 +159,11 @@ final class StackUpdateTest {
         assertThat(cluster.rejection(start(web)))
                 .contains("/uploads of service shop_web cannot be copied", "volume cache is not pinned");
 
+        assertThat(cluster.rejection(start(labelled(web.clone(), SkepLabel.BACKUP_ELSEWHERE.key(), "/uploads,/cache"))))
+                .contains("/uploads of service shop_web cannot be copied", "volume cache is not pinned");
+        assertThat(cluster.rejection(start(labelled(web.clone(), SkepLabel.BACKUP_ELSEWHERE.key(), "uploads"))))
+                .contains("invalid value \"uploads\" for label io.skep.backup.elsewhere");
+
         run(start(labelled(web, SkepLabel.BACKUP_DISPOSABLE.key(), "/uploads/, /cache")));
         assertThat(update().getVolumesList()).containsExactly("shop_data");
     }

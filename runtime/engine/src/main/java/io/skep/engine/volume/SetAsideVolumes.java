@@ -15,6 +15,7 @@ public final class SetAsideVolumes {
     private SetAsideVolumes() {}
 
     public static boolean includes(Volume volume) {
-        return VolumeGeneration.appliesTo(volume) && NAME.matcher(volume.getName()).matches();
+        return VolumeGeneration.appliesTo(volume)
+                && NAME.matcher(volume.getName()).matches();
     }
 }

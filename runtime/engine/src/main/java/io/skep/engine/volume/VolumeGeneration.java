@@ -99,8 +99,8 @@ public record VolumeGeneration(String uid, long number) {
     }
 
     /**
-     * Protects imported or restored data like a pinned volume's until its first task marks it. No record has this mark's
-     * UID, so it counts as no generation.
+     * Protects imported or restored data like a pinned volume's until its first task marks it. No record has this
+     * mark's UID, so it counts as no generation.
      */
     public static void markUnclaimed(Volume volume) throws IOException {
         if (!isMarked(volume)) {

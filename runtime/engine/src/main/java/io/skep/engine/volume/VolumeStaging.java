@@ -78,7 +78,8 @@ public final class VolumeStaging {
 
     /**
      * Durably makes a staged directory, whose content is on disk, the data of a volume. A missing volume is created,
-     * and a vacant one gets the labels. The former data of an existing one, which no running container may use, is deleted with the staging directory.
+     * and a vacant one gets the labels. The former data of an existing one, which no running container may use, is
+     * deleted with the staging directory.
      */
     public Volume install(Path staged, CreateVolume request) throws IOException {
         Volume volume =
@@ -87,7 +88,9 @@ public final class VolumeStaging {
             throw new IOException("volume " + volume.getName() + " has a device on this node; remove it first");
         }
         if (VolumeGeneration.isVacant(volume)
-                && !volume.getLabelsMap().entrySet().containsAll(request.getLabelsMap().entrySet())) {
+                && !volume.getLabelsMap()
+                        .entrySet()
+                        .containsAll(request.getLabelsMap().entrySet())) {
             volume = volumes.addLabels(volume.getName(), request.getLabelsMap());
         }
         Path data = Path.of(volume.getMountpoint());

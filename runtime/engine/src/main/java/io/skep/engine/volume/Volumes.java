@@ -284,7 +284,8 @@ public final class Volumes {
     /** Adds labels to a local volume. */
     Volume addLabels(String name, Map<String, String> labels) throws IOException {
         try (var _ = locks.lock(name)) {
-            Volume labelled = local.create(require(name).toBuilder().putAllLabels(labels).build());
+            Volume labelled =
+                    local.create(require(name).toBuilder().putAllLabels(labels).build());
             byName.put(name, labelled);
             return labelled;
         }

@@ -97,7 +97,8 @@ final class VolumeCheckpointsTest {
         Volumes volumes = restart();
         volumes.checkpoints().restore(volume, "one", ".failed-20260301T030000Z");
         for (String name : List.of("db", "db", "db.replaced-by-hand")) {
-            Path staged = Files.createDirectory(volumes.staging().openImport(name).resolve("tree"));
+            Path staged =
+                    Files.createDirectory(volumes.staging().openImport(name).resolve("tree"));
             Files.writeString(staged.resolve("file"), "imported");
             var _ = volumes.staging().replace(staged, name);
         }

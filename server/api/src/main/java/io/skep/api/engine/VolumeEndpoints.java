@@ -69,7 +69,9 @@ public final class VolumeEndpoints {
 
     private Reply create(Call call) {
         return Reply.json(
-                201, RecordJson.object(withWarning(volumes().create(RecordJson.read(call, CreateVolume.getDefaultInstance())))));
+                201,
+                RecordJson.object(
+                        withWarning(volumes().create(RecordJson.read(call, CreateVolume.getDefaultInstance())))));
     }
 
     private Reply inspect(Call call) {
@@ -124,7 +126,10 @@ public final class VolumeEndpoints {
         boolean all = call.version().before(1, 42) || (filters.has("all") && filters.flag("all"));
         Volumes.PruneReport pruned = volumes().prune(volume -> {
             Map<String, String> labels = volume.getLabelsMap();
-            return (all || labels.containsKey(ANONYMOUS)) && filters.matchesPruneLabels(labels) && !isPinned(volume) && !isSetAside(volume);
+            return (all || labels.containsKey(ANONYMOUS))
+                    && filters.matchesPruneLabels(labels)
+                    && !isPinned(volume)
+                    && !isSetAside(volume);
         });
         return Reply.json(JsonOut.object(out -> {
             out.texts("VolumesDeleted", pruned.names());

@@ -120,15 +120,16 @@ public final class VolumeSurveyor {
     }
 
     /**
-     * Returns the volumes that certainly exist on one node only. Any other vacant volume must not compete with the data,
-     * but the only one chooses the node, as after {@code docker volume create}.
+     * Returns the volumes that certainly exist on one node only. Any other vacant volume must not compete with the
+     * data, but the only one chooses the node, as after {@code docker volume create}.
      */
     private static Set<String> uniqueNames(Collection<Inventory> inventories) {
         if (inventories.stream().anyMatch(inventory -> inventory.error() != null)) {
             return Set.of();
         }
         Map<String, Integer> counts = new HashMap<>();
-        inventories.forEach(inventory -> inventory.volumes().keySet().forEach(name -> counts.merge(name, 1, Integer::sum)));
+        inventories.forEach(
+                inventory -> inventory.volumes().keySet().forEach(name -> counts.merge(name, 1, Integer::sum)));
         counts.values().removeIf(count -> count > 1);
         return counts.keySet();
     }

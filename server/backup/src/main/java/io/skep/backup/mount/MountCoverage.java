@@ -244,7 +244,12 @@ public final class MountCoverage {
             add(target, source, Protection.DISPOSABLE, "by the service's label");
             return;
         }
+        if (BackupLabels.targetsBackedUpElsewhere(service.getSpec()).contains(BackupLabels.cleanPath(target))) {
+            add(target, source, Protection.ELSEWHERE, "by the service's label");
+            return;
+        }
         List<Hint> all = new ArrayList<>(fixes);
+        all.add(hints.declareBackedUpElsewhere(target));
         all.add(hints.declareDisposable(target));
         mounts.add(new MountStatus(service, target, source, Protection.UNPROTECTED, reason, all));
     }

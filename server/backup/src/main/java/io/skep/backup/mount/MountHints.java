@@ -38,9 +38,17 @@ final class MountHints {
         this.service = service;
     }
 
+    Hint declareBackedUpElsewhere(String target) {
+        return addToLabel(
+                "if the data is backed up elsewhere, say so",
+                SkepLabel.BACKUP_ELSEWHERE.key(),
+                BackupLabels.targetsBackedUpElsewhere(service.getSpec()),
+                target);
+    }
+
     Hint declareDisposable(String target) {
         return addToLabel(
-                "if the data is disposable or backed up elsewhere, say so",
+                "if the data is disposable, and needs no rollback after a failed update either, say so",
                 SkepLabel.BACKUP_DISPOSABLE.key(),
                 BackupLabels.disposableTargets(service.getSpec()),
                 target);

@@ -17,6 +17,7 @@ public record MountStatus(
     /** What becomes of a mount's data if its node is lost. */
     public enum Protection {
         BACKED_UP("backed up"),
+        ELSEWHERE("backed up elsewhere"),
         DISPOSABLE("disposable"),
         UNPROTECTED("unprotected"),
         NOT_DATA("not data");

@@ -147,6 +147,23 @@ final class MountCoverageTest {
     }
 
     @Test
+    void dataThatIsBackedUpElsewhereIsNotDisposable() {
+        mount(Mount.Type.BIND, "/srv/a", "/a");
+        reportAnonymous("/image");
+        assertThat(MountCoverage.of(state()).getFirst().hints())
+                .filteredOn(hint -> hint.text().contains("elsewhere"))
+                .extracting(Hint::command)
+                .singleElement()
+                .asString()
+                .contains("io.skep.backup.elsewhere=/a");
+
+        label("io.skep.backup.elsewhere", "/a/, /image");
+        assertThat(rows()).containsExactly("/a backed up elsewhere", "/image backed up elsewhere");
+        service.getSpecBuilder().getTaskBuilder().getContainerBuilder().setImage("db:2");
+        assertThat(MountCoverage.discardedTargets(state(), service.build())).containsExactly("/image");
+    }
+
+    @Test
     void aListedVolumeOfTheImageIsBackedUpAndKept() {
         reportAnonymous("/image");
         assertThat(MountCoverage.of(state()).getFirst().hints().getFirst().command())

@@ -95,7 +95,8 @@ class CheckpointFaultsTest {
 
         String kept = worker.docker("volume", "ls", "-q", "--filter=name=data.failed-")
                 .expect();
-        assertThat(worker.docker("volume", "prune", "--all", "--force").expect()).doesNotContain(kept);
+        assertThat(worker.docker("volume", "prune", "--all", "--force").expect())
+                .doesNotContain(kept);
         assertThat(manager.skep("volume", "ls").expect()).contains(kept);
         manager.skep("volume", "rm", kept).expect();
         Await.until(

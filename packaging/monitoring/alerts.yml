@@ -51,13 +51,21 @@ groups:
         annotations:
           summary: Service {{ or $labels.service $labels.service_id }} has no running task
           description: Run "skep why {{ or $labels.service $labels.service_id }}".
+      - alert: SkepServiceUnreachable
+        expr: max without (instance) (sum without (step) (skep_service_unreachable_replicas) >= skep_service_running_replicas and on (job, instance) swarm_manager_leader == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Service {{ or $labels.service $labels.service_id }} runs, but is not reachable
+          description: Run "skep why {{ or $labels.service $labels.service_id }}".
       - alert: SkepServiceDegraded
         expr: max without (instance) ((skep_service_healthy == 0 unless (skep_service_running_replicas == 0)) and on (job, instance) swarm_manager_leader == 1)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: Tasks of {{ or $labels.service $labels.service_id }} are missing or failing
+          summary: Tasks of {{ or $labels.service $labels.service_id }} are missing, unreachable or failing
           description: Run "skep why {{ or $labels.service $labels.service_id }}".
       - alert: SkepServiceRestarting
         expr: max without (instance) (increase(skep_service_restarts_total[15m]) and on (job, instance) swarm_manager_leader == 1) > 5

@@ -17,6 +17,8 @@ tests:
       - {series: 'skep_service_running_replicas{job="skep", instance="oak", service_id="down"}', values: 0x20}
       - {series: 'skep_service_healthy{job="skep", instance="oak", service_id="down"}', values: 0x20}
       - {series: 'skep_service_healthy{job="skep", instance="oak", service_id="job"}', values: 0x20}
+      - {series: 'skep_service_running_replicas{job="skep", instance="oak", service_id="paused"}', values: 1x20}
+      - {series: 'skep_service_unreachable_replicas{job="skep", instance="oak", service_id="paused", step="process"}', values: 1x20}
       - {series: 'skep_service_restarts_total{job="skep", instance="oak", service_id="down"}', values: 0+1x20}
       - {series: 'skep_service_update_state{job="skep", instance="oak", service_id="down", state="paused"}', values: 1x20}
       - {series: 'skep_swarm_certificate_expiring{job="skep", instance="oak", certificate="ca"}', values: 1x20}
@@ -30,8 +32,8 @@ tests:
       - {series: 'swarm_raft_transaction_latency_seconds_bucket{job="skep", instance="oak", le="+Inf"}', values: 0+5x20}
     promql_expr_test:
       - {eval_time: 0m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: []}
-      - {eval_time: 15m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 15}]}
-      - {eval_time: 15m, expr: 'count(count by (alertname) (ALERTS{alertstate="firing"}))', exp_samples: [{value: 15}]}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 16}]}
+      - {eval_time: 15m, expr: 'count(count by (alertname) (ALERTS{alertstate="firing"}))', exp_samples: [{value: 16}]}
 
   - name: a stale manager, a drained node and a service scaled to 0
     interval: 1m

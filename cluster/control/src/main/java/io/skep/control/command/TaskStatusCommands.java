@@ -92,7 +92,10 @@ final class TaskStatusCommands {
             if (task == null || !update.hasStatus()) {
                 continue;
             }
-            TaskStatus status = BindSources.withoutFailure(transaction.state(), task, update.getStatus());
+            TaskStatus status = ClosedPorts.addTo(
+                    BindSources.withoutFailure(transaction.state(), task, update.getStatus()),
+                    transaction.state(),
+                    task);
             boolean known = TaskState.forNumber(status.getStateValue()) != null;
             boolean behind = status.getStateValue() < task.getStatus().getStateValue();
             boolean ahead = status.getStateValue() > task.getStatus().getStateValue();
@@ -101,13 +104,18 @@ final class TaskStatusCommands {
             if (!known || behind || endsAgain || (!ahead && isSame(status, task.getStatus()))) {
                 continue;
             }
+            // Updates and restarts measure from the time when the task began to run.
+            boolean keepsRunning = !ahead
+                    && status.getState() == TaskState.RUNNING
+                    && task.getStatus().hasAppliedAt();
             transaction.put(
                     Kind.TASK,
                     task.toBuilder()
                             .setStatus(status.toBuilder()
                                     .setMessage(intern(status.getMessage()))
                                     .setAppliedBy(manager)
-                                    .setAppliedAt(appliedAt))
+                                    .setAppliedAt(
+                                            keepsRunning ? task.getStatus().getAppliedAt() : appliedAt))
                             .build());
         }
     }

@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -243,8 +244,12 @@ public final class ClusterStatus {
     private void addUnhealthy(Service service, ServiceHealth health, boolean explain) {
         List<String> details = new ArrayList<>();
         List<Hint> hints = new ArrayList<>();
-        Task example = health.example();
-        if (example != null && explain) {
+        List<Task> examples = Stream.concat(
+                        Stream.ofNullable(health.example()),
+                        health.outages().stream().limit(1).map(TaskOutage::task))
+                .distinct()
+                .toList();
+        for (Task example : explain ? examples : List.<Task>of()) {
             Explanation explanation = explainer().explain(example);
             details.add(explanation.name() + ": " + explanation.summary());
             for (Finding finding : explanation.findings()) {
@@ -257,14 +262,17 @@ public final class ClusterStatus {
         if (hints.isEmpty()) {
             hints.add(why(service));
         }
-        String count = health.running() + "/" + health.desired() + " tasks running";
+        String count = health.running() + "/" + health.desired() + " tasks running" + health.describeOutages();
         findings.add(new StatusFinding(
                 severity(health),
                 Category.SERVICE,
                 Subject.of(service),
                 TaskStates.isJob(service)
                         ? describeJob(service)
-                        : health.running() < health.desired() ? count : count + ", but they keep failing",
+                        : health.running() < health.desired()
+                                        || !health.outages().isEmpty()
+                                ? count
+                                : count + ", but they keep failing",
                 details.stream().limit(DETAILS_MAX).toList(),
                 hints));
     }

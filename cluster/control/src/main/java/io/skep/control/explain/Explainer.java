@@ -107,6 +107,8 @@ public final class Explainer {
             done += complete ? 1 : 0;
             if (!(complete && TaskStates.isJob(service)) && isNotable(service, task)) {
                 findings.add(DisplayFormat.name(task), taskExplainer.explainCurrent(service, task));
+            } else if (!complete) {
+                TaskOutage.unusedPorts(task).ifPresent(unused -> findings.add(DisplayFormat.name(task), unused));
             }
         }
         if (TaskStates.isGlobal(service) && JobRuns.isActive(service)) {
@@ -123,7 +125,9 @@ public final class Explainer {
                 "service",
                 service.getId(),
                 DisplayFormat.serviceName(service),
-                summary(service, running, done, newest.size()) + conditionCount(conditions),
+                summary(service, running, done, newest.size())
+                        + ServiceHealth.of(state, service, now).describeOutages()
+                        + conditionCount(conditions),
                 findings.list());
     }
 
@@ -181,10 +185,11 @@ public final class Explainer {
         return newest;
     }
 
-    /** A running task is reported only if it replaced a task of the same version that failed or ran on another node. */
+    /** A running task is reported if it is unreachable, or replaced one of its version that failed or ran elsewhere. */
     private boolean isNotable(Service service, Task task) {
         Task before = taskExplainer.predecessor(service, task);
         return !taskExplainer.isRunning(task)
+                || taskExplainer.outage(service, task) != null
                 || (before != null
                         && TaskStates.sameVersion(before, task)
                         && (TaskExplainer.failed(before) || !before.getNodeId().equals(task.getNodeId())));

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param desired the replicas that should run, without those that exited successfully for good; 0 for a job
  * @param running the slots with a running task
  * @param example a task that shows why the service is not healthy, if it has one
+ * @param outages one for each slot that runs, but that clients cannot reach
  */
 public record ServiceHealth(
-        State state, long desired, long running, @Nullable Task example) {
+        State state, long desired, long running, @Nullable Task example, List<TaskOutage> outages) {
     /** A slot with this many recent failures is in a crash loop, even while its task runs. */
     private static final int CRASH_LOOP_FAILURES = 3;
 
@@ -33,15 +35,17 @@ public record ServiceHealth(
 
     public enum State {
         HEALTHY,
-        /** Tasks are missing or keep failing, or a job failed. */
+        /** Tasks are missing, unreachable or keep failing, or a job failed. */
         DEGRADED,
-        /** No task runs, although some should. */
+        /** No task runs, although some should, or none is reachable. */
         DOWN
     }
 
     private static final class Slot {
         private Task newest;
         private boolean running;
+        private boolean reachable;
+        private @Nullable TaskOutage outage;
         private boolean completed;
         private int recentFailures;
 
@@ -73,12 +77,12 @@ public record ServiceHealth(
     }
 
     public static ServiceHealth of(ClusterState state, Service service, Instant now) {
-        Collection<Slot> slots = slots(state, service, now.minus(CRASH_LOOP_WINDOW));
+        Collection<Slot> slots = slots(state, service, now);
         long running = slots.stream().filter(slot -> slot.running).count();
         if (TaskStates.isJob(service)) {
             Task blocked = example(slots.stream().filter(Slot::blocksJob).toList());
             boolean healthy = blocked == null && failedRun(service) == null;
-            return new ServiceHealth(healthy ? State.HEALTHY : State.DEGRADED, 0, running, blocked);
+            return new ServiceHealth(healthy ? State.HEALTHY : State.DEGRADED, 0, running, blocked, List.of());
         }
         List<Slot> missing =
                 slots.stream().filter(slot -> slot.isMissing(state)).toList();
@@ -88,11 +92,34 @@ public record ServiceHealth(
                         0,
                         service.getSpec().getReplicated().getReplicas()
                                 - slots.stream().filter(Slot::isFinished).count());
-        if (running < desired) {
-            return new ServiceHealth(running == 0 ? State.DOWN : State.DEGRADED, desired, running, example(missing));
+        List<TaskOutage> outages = slots.stream()
+                .filter(slot -> !slot.reachable)
+                .flatMap(slot -> Stream.ofNullable(slot.outage))
+                .sorted(Comparator.comparingLong(
+                                (TaskOutage outage) -> outage.task().getSlot())
+                        .thenComparing(outage -> outage.task().getNodeId()))
+                .toList();
+        if (running < desired || !outages.isEmpty()) {
+            boolean down = outages.stream().filter(outage -> !outage.partial()).count() == running;
+            return new ServiceHealth(
+                    down ? State.DOWN : State.DEGRADED,
+                    desired,
+                    running,
+                    running < desired ? example(missing) : outages.getFirst().task(),
+                    outages);
         }
         Task looping = example(slots.stream().filter(Slot::isCrashLooping).toList());
-        return new ServiceHealth(looping == null ? State.HEALTHY : State.DEGRADED, desired, running, looping);
+        return new ServiceHealth(looping == null ? State.HEALTHY : State.DEGRADED, desired, running, looping, outages);
+    }
+
+    /** Returns a clause such as ", but none is reachable", or an empty string if all running tasks are. */
+    String describeOutages() {
+        if (outages.isEmpty()) {
+            return "";
+        }
+        return state == State.DOWN
+                ? ", but none is reachable"
+                : ", but " + outages.size() + (outages.size() == 1 ? " is" : " are") + " not fully reachable";
     }
 
     /** Returns a scheduled job's last run that ended by itself, if that failed or timed out. */
@@ -104,7 +131,8 @@ public record ServiceHealth(
                 .orElse(null);
     }
 
-    private static Collection<Slot> slots(ClusterState state, Service service, Instant recent) {
+    private static Collection<Slot> slots(ClusterState state, Service service, Instant now) {
+        Instant recent = now.minus(CRASH_LOOP_WINDOW);
         Map<SlotKey, Slot> slots = new LinkedHashMap<>();
         boolean job = TaskStates.isJob(service);
         for (Task task : state.tasksOfService(service.getId())) {
@@ -119,7 +147,12 @@ public record ServiceHealth(
                 slot.newest = task;
             }
             TaskState reached = task.getStatus().getState();
-            slot.running |= isServing(state, task);
+            if (isServing(state, task)) {
+                TaskOutage outage = TaskOutage.of(task, now);
+                slot.running = true;
+                slot.reachable |= outage == null;
+                slot.outage = outage == null ? slot.outage : outage;
+            }
             slot.completed |= job && reached == TaskState.COMPLETE;
             if (TaskExplainer.failed(task)
                     && task.getSpecVersion().equals(service.getSpecVersion())

@@ -96,6 +96,12 @@ final class TaskExplainer {
                 && !TaskStates.isStopped(state, task);
     }
 
+    /** Returns why clients cannot reach a running task of a service, or null. */
+    @Nullable
+    TaskOutage outage(Service service, Task task) {
+        return isRunning(task) && !TaskStates.isJob(service) ? TaskOutage.of(task, now) : null;
+    }
+
     /** Returns the task that was in the slot before this one, or null. */
     @Nullable
     Task predecessor(Service service, Task task) {
@@ -127,6 +133,10 @@ final class TaskExplainer {
         TaskState reached = task.getStatus().getState();
         if (TaskStates.isTerminal(task)) {
             return explainTerminated(service, task);
+        }
+        TaskOutage outage = outage(service, task);
+        if (outage != null) {
+            return outage.diagnosis(nodeOf(task));
         }
         Task before = predecessor(service, task);
         if (reached == TaskState.PENDING && task.getHeld()) {

@@ -133,6 +133,14 @@ final class ClusterMetrics {
         replicated.forEach(row -> out.add(row.labels(), (double) row.health().desired()));
         out.gauge("skep_service_running_replicas", "Replicas that run");
         replicated.forEach(row -> out.add(row.labels(), (double) row.health().running()));
+        out.gauge("skep_service_unreachable_replicas", "Running replicas that clients cannot reach, by broken step");
+        for (ServiceRow row : replicated) {
+            Map<String, Integer> counts = new TreeMap<>();
+            row.health()
+                    .outages()
+                    .forEach(each -> counts.merge(each.faults().getFirst().step(), 1, Integer::sum));
+            counts.forEach((step, count) -> out.add(row.labels().and("step", step), count));
+        }
         out.gauge("skep_service_healthy", "Whether skep status finds the service or job healthy");
         services.forEach(row -> out.add(row.labels(), row.health().state() == ServiceHealth.State.HEALTHY));
         out.counter("skep_service_restarts_total", "Tasks that exited and were replaced");

@@ -1,0 +1,135 @@
+package io.skep.control.explain;
+
+import io.skep.common.ShellWords;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.TaskPorts;
+import io.skep.control.model.TaskSockets;
+import io.skep.control.model.TaskSockets.Binding;
+import io.skep.control.model.TaskStates;
+import io.skep.wire.BrokenStep;
+import io.skep.wire.ClosedPort;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Reachability;
+import io.skep.wire.Task;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why clients cannot reach a running task, judged from its node's report. A port on which no task of the slot has ever
+ * listened is no outage, because many services publish ports that they do not use.
+ *
+ * @param faults the first broken step comes first
+ * @param partial whether only some of its ports are closed
+ */
+public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
+    private static final int DESCRIBED_MAX = 3;
+    private static final String LISTEN = "listen";
+
+    /**
+     * One broken step.
+     *
+     * @param step its name in metrics
+     * @param message a clause without a subject
+     */
+    public record Fault(String step, String message, List<Hint> hints) {}
+
+    /** Returns null if nothing is known to be broken. */
+    static @Nullable TaskOutage of(Task task, Instant now) {
+        if (!task.getStatus().getContainer().hasReachability()) {
+            return null;
+        }
+        Reachability report = task.getStatus().getContainer().getReachability();
+        List<Fault> faults = new ArrayList<>();
+        report.getBrokenList().forEach(step -> faults.add(fault(step)));
+        TaskSockets sockets = TaskSockets.of(task);
+        if (sockets != null) {
+            addPorts(task, sockets, Duration.between(TaskStates.statusTime(task), now), faults);
+        }
+        if (faults.isEmpty()) {
+            return null;
+        }
+        boolean partial = report.getBrokenCount() == 0
+                && sockets != null
+                && TaskPorts.served(task).stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE);
+        return new TaskOutage(task, List.copyOf(faults), partial);
+    }
+
+    private static Fault fault(BrokenStep step) {
+        return new Fault(
+                step.getStep().name().toLowerCase(Locale.ROOT), step.getMessage(), StatusFinding.hints(step.getFix()));
+    }
+
+    private static void addPorts(Task task, TaskSockets sockets, Duration age, List<Fault> faults) {
+        List<ClosedPort> closed =
+                task.getStatus().getContainer().getReachability().getClosedList();
+        int lastStartup =
+                closed.stream().mapToInt(ClosedPort::getStartupSeconds).max().orElse(0);
+        // Databases listen on loopback while they initialize.
+        boolean started = age.compareTo(TaskPorts.startGrace(lastStartup)) >= 0;
+        Set<Integer> loopback = TaskPorts.published(task, PortConfig.Protocol.TCP);
+        loopback.removeIf(port -> !started || sockets.binding(port) != Binding.LOOPBACK);
+        for (int port : loopback) {
+            faults.add(new Fault(
+                    LISTEN,
+                    "has its published port " + port + "/tcp open only on loopback",
+                    List.of(new Hint("configure the application to listen on 0.0.0.0:" + port, ""))));
+        }
+        Set<Integer> served = closed.isEmpty() ? Set.of() : TaskPorts.served(task);
+        for (ClosedPort port : closed) {
+            // Other tasks may use any port, but one that has moved or was temporary is only missed if it was the last.
+            boolean needed = served.contains(port.getPort())
+                    || (sockets.reachable().isEmpty() && port.getPort() < TaskPorts.EPHEMERAL_MIN);
+            if (needed && (started || !port.getInherited()) && !loopback.contains(port.getPort())) {
+                faults.add(new Fault(
+                        LISTEN,
+                        port.getInherited()
+                                ? "has not opened port " + port.getPort() + "/tcp, on which an earlier task listened"
+                                : "has closed port " + port.getPort() + "/tcp",
+                        List.of(new Hint("check its logs", "docker service logs " + ShellWords.quote(task.getId())))));
+            }
+        }
+    }
+
+    /** @param node the name of the task's node, as the caller may know it */
+    Diagnosis diagnosis(String node) {
+        TaskSockets sockets = TaskSockets.of(task);
+        int more = faults.size() - DESCRIBED_MAX;
+        String text = faults.stream()
+                .limit(DESCRIBED_MAX)
+                .map(Fault::message)
+                .collect(Collectors.joining(
+                        ", and ", "runs on " + node + ", but ", more > 0 ? " (" + more + " more)" : ""));
+        List<Hint> hints = new ArrayList<>();
+        faults.stream()
+                .limit(DESCRIBED_MAX)
+                .flatMap(fault -> fault.hints().stream())
+                .distinct()
+                .forEach(hints::add);
+        hints.add(new Hint(
+                "replace the service's tasks",
+                "docker service update --force "
+                        + ShellWords.quote(task.getServiceAnnotations().getName())));
+        return new Diagnosis(sockets == null ? text : text + "; it " + sockets.describe(), List.of(), hints);
+    }
+
+    /** Returns a remark for {@code skep why} if a task listens, but on none of its published ports. */
+    static Optional<Diagnosis> unusedPorts(Task task) {
+        TaskSockets sockets = TaskSockets.of(task);
+        Set<Integer> published = TaskPorts.published(task, PortConfig.Protocol.TCP);
+        if (sockets == null
+                || sockets.reachable().isEmpty()
+                || published.isEmpty()
+                || published.stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE)) {
+            return Optional.empty();
+        }
+        return Optional.of(Diagnosis.of(sockets.describe() + ", but no published port leads there"));
+    }
+}

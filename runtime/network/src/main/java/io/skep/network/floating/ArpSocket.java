@@ -20,17 +20,12 @@ final class ArpSocket implements Closeable {
 
     private final InetAddress address;
 
-    /** A host with two interfaces on the LAN responds to its own probes. */
-    private final Set<String> ownMacAddresses;
-
+    private final String macAddress;
     private final int descriptor;
 
     ArpSocket(FloatingLink link) throws IOException {
         this.address = link.address();
-        try (Netlink netlink = Netlink.open()) {
-            this.ownMacAddresses =
-                    netlink.links().stream().map(Netlink.Link::macAddress).collect(Collectors.toSet());
-        }
+        this.macAddress = link.macAddress();
         try {
             this.descriptor = LinuxSockets.packetSocket(link.index(), ArpFrames.ETHER_TYPE);
         } catch (LinuxException e) {
@@ -58,10 +53,21 @@ final class ArpSocket implements Closeable {
                 break;
             }
             ArpFrames.decode(frame.get(), address)
-                    .filter(message -> !ownMacAddresses.contains(message.macAddress()))
+                    .filter(message -> !message.macAddress().equals(macAddress))
                     .ifPresent(messages::add);
         }
+        if (messages.stream().anyMatch(message -> message.type() == ElectionMessage.MessageType.IN_USE)) {
+            // A host with two interfaces on the LAN responds to its own probes, and may gain one at any time.
+            Set<String> own = ownMacAddresses();
+            messages.removeIf(message -> own.contains(message.macAddress()));
+        }
         return messages;
+    }
+
+    private static Set<String> ownMacAddresses() throws IOException {
+        try (Netlink netlink = Netlink.open()) {
+            return netlink.links().stream().map(Netlink.Link::macAddress).collect(Collectors.toSet());
+        }
     }
 
     /** Waits for a frame. Call it on a platform thread, because it blocks in poll(2). */

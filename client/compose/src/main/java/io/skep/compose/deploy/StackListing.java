@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** Lists stacks, and the tasks of one. */
 public final class StackListing {
-    /** A stack with the counts of its running and desired tasks, neither of which includes jobs. */
+    /** A stack with the counts of its running and desired tasks, neither of which includes jobs or tasks that have completed for good. */
     public record Stack(String name, int services, long running, long desired, List<String> ports) {}
 
     /** A task, or a placeholder with an empty ID for a service without tasks. */
@@ -50,13 +50,30 @@ public final class StackListing {
                         TreeMap::new,
                         Collectors.toList()));
         List<Stack> stacks = new ArrayList<>();
-        byStack.forEach((name, services) -> stacks.add(new Stack(
-                name,
-                services.size(),
-                count(services, "RunningTasks"),
-                count(services, "DesiredTasks"),
-                services.stream().flatMap(service -> ports(service).stream()).toList())));
+        for (Map.Entry<String, List<JsonView>> stack : byStack.entrySet()) {
+            List<JsonView> services = stack.getValue();
+            long running = count(services, "RunningTasks");
+            long desired = count(services, "DesiredTasks");
+            stacks.add(new Stack(
+                    stack.getKey(),
+                    services.size(),
+                    running,
+                    running < desired ? Math.max(running, desired - completed(stack.getKey())) : desired,
+                    services.stream().flatMap(service -> ports(service).stream()).toList()));
+        }
         return stacks;
+    }
+
+    /** Counts the replicas that have exited with 0 and are not restarted, which Docker's API still lists as desired. */
+    private long completed(String stack) throws IOException {
+        return DeployedService.list(api, stack).values().stream()
+                .filter(service -> DeployedService.mode(service.spec()).equals("Replicated"))
+                .mapToLong(service -> Math.min(
+                        service.spec().number("Mode", "Replicated", "Replicas"),
+                        service.newestTasks().stream()
+                                .filter(task -> DeployedService.state(task).equals("complete"))
+                                .count()))
+                .sum();
     }
 
     private static long count(List<JsonView> services, String field) {

@@ -14,8 +14,13 @@ import io.skep.control.model.Lookups;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.linux.AtomicFiles;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.store.view.StackFileTree;
+import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupSettings;
+import io.skep.wire.Cluster;
+import io.skep.wire.ClusterBackups;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
@@ -155,7 +160,27 @@ public final class BackupRunner {
     private byte[] encrypt(ClusterState state, BackupSettings settings) throws IOException {
         int workFactor = Runtime.getRuntime().maxMemory() > 100 << 20 ? 15 : 14;
         return AgeFile.encrypt(
-                cluster.backUp(state).encode(), List.of(new AgePassphrase(settings.getPassword(), workFactor)));
+                withOutcomes(cluster.backUp(state)).encode(), List.of(new AgePassphrase(settings.getPassword(), workFactor)));
+    }
+
+    /**
+     * Adds the results of this run so far, and the success of the backup itself, which holds if it is ever restored.
+     * The state was read before these steps.
+     */
+    private StateBackup withOutcomes(StateBackup backup) {
+        ClusterBackups latest = Lookups.requireCluster(cluster.localState()).getBackups();
+        Cluster.Builder saved = backup.cluster().toBuilder();
+        saved.getBackupsBuilder()
+                .putAllSteps(latest.getStepsMap())
+                .putSteps(
+                        ResticSnapshot.STATE,
+                        latest.getStepsOrDefault(ResticSnapshot.STATE, BackupOutcome.getDefaultInstance()).toBuilder()
+                                .clearError()
+                                .setSucceededAt(backup.header().getCreatedAt())
+                                .build());
+        Transaction transaction = new Transaction(backup.state(), backup.createdAt());
+        transaction.put(Kind.CLUSTER, saved.build());
+        return new StateBackup(backup.header(), transaction.commit());
     }
 
     private String backUpRegistry(Restic restic, ClusterState state, String clusterId)

@@ -2,9 +2,15 @@ package io.skep.backup.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupRunner.Result;
 import io.skep.backup.state.BackupFixtures;
+import io.skep.common.Times;
+import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupRepository;
@@ -12,11 +18,14 @@ import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
+import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -119,6 +128,38 @@ final class BackupRunTest {
         cluster.changeCluster(each -> each.getBackupsBuilder().setCancellations(1));
         assertThat(results.get()).containsExactly(new Result("run", "", "it was cancelled"));
         assertThat(cluster.events).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void theSavedStateHasTheResultsOfItsOwnRun() throws Exception {
+        ResticDirectories directories = ResticDirectories.of(root, root.resolve("exec"));
+        use(new RepositorySetup(directories)
+                .prepare(BackupRunner.settings(cluster.read()).getRepository(), BackupRepository.getDefaultInstance())
+                .forNodes());
+        cluster.changeCluster(each -> each.getBackupsBuilder()
+                .putSteps("state", BackupOutcome.newBuilder().setError("full").build()));
+        ClusterState atStart = cluster.read();
+        BackupOutcome succeeded = BackupOutcome.newBuilder()
+                .setSucceededAt(Times.of(Instant.ofEpochSecond(7)))
+                .build();
+        cluster.changeCluster(each -> each.getBackupsBuilder().putSteps("registry", succeeded));
+
+        Result result = new BackupRunner(cluster, directories).runHere("state", atStart);
+
+        try (Restic restic = new Restic(BackupRunner.settings(atStart).getRepository(), directories)) {
+            byte[] file = restic.dump(result.snapshot(), BackupRunner.STATE_FILE, BackupRunner.STATE_FILE_BYTES_MAX);
+            byte[] content = new AgeFile(file)
+                    .decrypt(List.of(new AgePassphrase("password", AgePassphrase.WORK_FACTOR_DEFAULT)));
+            StateBackup saved = StateBackup.decode(new ByteArrayInputStream(Objects.requireNonNull(content)));
+            assertThat(saved.cluster().getBackups().getStepsMap())
+                    .containsEntry("registry", succeeded)
+                    .containsEntry(
+                            "state",
+                            BackupOutcome.newBuilder()
+                                    .setSucceededAt(Times.of(saved.createdAt()))
+                                    .build());
+        }
     }
 
     private String check() throws InterruptedException {

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks that this node can run a task: containerd responds, and the disk is writable. */
+/** Checks that this node can run a task: containerd responds, and the disk is writable and can hold overlays. */
 final class ReadinessMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ReadinessMonitor.class);
 
@@ -47,8 +47,9 @@ final class ReadinessMonitor {
                         dataRoot.resolve("containerd"),
                         engine.settings().execRoot()),
                 tasks::failures);
+        OverlayCheck overlays = new OverlayCheck(engine);
         this.disk = new ReadinessProbe(
-                writes::check,
+                () -> writes.check().or(overlays::check),
                 DiskWriteCheck.condition(dataRoot, "the disk is not responding"),
                 DISK_LIMITS,
                 engine.conditions(),

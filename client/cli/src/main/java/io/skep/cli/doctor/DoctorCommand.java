@@ -159,6 +159,9 @@ public final class DoctorCommand implements Callable<Integer> {
                 findings.addAll(doctor.binaries(() -> RuntimeFinding.of(configuration.engine())));
                 findings.add(Doctor.init(InitPrograms.find()));
                 findings.addAll(doctor.idleContainerd());
+                if (configuration.engine().containerd().isEmpty()) {
+                    findings.add(OverlayFinding.of(configuration.dataRoot()));
+                }
             }
             findings.addAll(doctor.lowMemory(HostMachine.memoryBytes()));
             findings.add(clock(LinuxClock.isSynchronized()));

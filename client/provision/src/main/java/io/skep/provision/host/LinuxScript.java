@@ -24,6 +24,10 @@ final class LinuxScript {
         return load("daemon").set("CLIENT_CA", settings.text("tlscacert")).set("DATA_ROOT", daemon.dataRoot(settings));
     }
 
+    static LinuxScript tryOverlay(String dataRoot) throws IOException {
+        return load("overlay").set("DATA_ROOT", dataRoot);
+    }
+
     static LinuxScript openFirewall(MachineFacts machine, String link, List<FirewallRule> rules) throws IOException {
         return load("firewall")
                 .set("FIREWALL", machine.firewall())

@@ -1,11 +1,13 @@
 package io.skep.provision.host;
 
+import io.skep.common.JsonView;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A Linux host that runs Skep. An installation or upgrade is {@link #upload}, {@link #install}, and then either
@@ -30,6 +32,12 @@ public final class SkepHost extends LinuxHost {
     @Override
     String dropIn(DaemonFacts daemon, DaemonFiles files) {
         return "";
+    }
+
+    /** Tries an overlay mount in the data directory of these settings, and returns that directory if it fails. */
+    public Optional<String> dataRootWithoutOverlays(JsonView settings) throws IOException {
+        String dataRoot = LinuxDaemon.SKEP.dataRoot(settings);
+        return run(LinuxScript.tryOverlay(dataRoot)).contains("unsupported") ? Optional.of(dataRoot) : Optional.empty();
     }
 
     /** Copies a package to the host without installing it. */

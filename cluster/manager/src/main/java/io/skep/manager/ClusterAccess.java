@@ -34,6 +34,23 @@ public interface ClusterAccess {
     ClusterState localState();
 
     /**
+     * Returns whether this manager has not caught up with a leader since it started. Until then, {@link #localState} is
+     * its last snapshot or a step of the replay of its log, and may be older than what it reported before.
+     */
+    default boolean isCatchingUp() {
+        return false;
+    }
+
+    /**
+     * Returns the state for a listing that also works after the quorum is lost, but never a replayed one.
+     *
+     * @throws CommandException UNAVAILABLE if this manager is catching up, and no quorum responds in time
+     */
+    default ClusterState lastKnownState() {
+        return isCatchingUp() ? read() : localState();
+    }
+
+    /**
      * Runs a command on the leader exactly once, even across leader changes. On return, {@link #localState()} contains
      * its effect.
      *

@@ -66,6 +66,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -117,6 +118,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     private final ControlPlane plane;
     private final CertificateSigner signer;
     private final Server server;
+    private volatile boolean caughtUp;
 
     private Manager(ManagerSettings settings, NodeIdentity self) throws IOException {
         this.settings = settings;
@@ -367,6 +369,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         long startNanos = System.nanoTime();
         ClusterState state =
                 leadsAlone() ? store.state() : awaitLeader(orRemotely(plane.read(), plane.remoteState()::read));
+        caughtUp = true;
         timings.finished(Operation.STORE_READ, "", startNanos);
         return state;
     }
@@ -387,6 +390,13 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     }
 
     @Override
+    public boolean isCatchingUp() {
+        return !caughtUp
+                && plane.ready().state() != Future.State.SUCCESS
+                && !plane.remoteState().hasFetched();
+    }
+
+    @Override
     public CommandResult execute(Command command) {
         // The leader checks too, unless its release predates feature levels.
         try {
@@ -402,6 +412,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         CommandResult result = awaitLeader(
                         orRemotely(answer, () -> plane.remoteState().execute(command)))
                 .result();
+        caughtUp = true;
         timings.finished(Operation.STORE_WRITE, "", startNanos);
         return result;
     }

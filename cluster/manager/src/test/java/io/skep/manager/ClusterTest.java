@@ -240,13 +240,18 @@ class ClusterTest {
         first.execute(config("kept"));
         List<TestCluster.Member> all = List.of(cluster.member(first), cluster.member(second), cluster.member(third));
         List.of(first, second, third).forEach(cluster::crash);
+        try (Manager alone = Manager.start(cluster.settings(all.getFirst(), new Start.Restart()))) {
+            assertThat(alone.isCatchingUp()).isTrue();
+        }
         List<CompletableFuture<Manager>> starting = new ArrayList<>();
         for (TestCluster.Member member : all) {
             starting.add(cluster.startLater(member, new Start.Restart()));
         }
         for (CompletableFuture<Manager> each : starting) {
-            assertThat(each.get(30, TimeUnit.SECONDS).read().configs().byName("kept"))
-                    .isNotNull();
+            Manager manager = each.get(30, TimeUnit.SECONDS);
+            assertThat(manager.isCatchingUp()).isFalse();
+            assertThat(manager.localState().configs().byName("kept")).isNotNull();
+            assertThat(manager.read().configs().byName("kept")).isNotNull();
         }
     }
 

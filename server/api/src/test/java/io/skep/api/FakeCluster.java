@@ -78,6 +78,8 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
     /** If set, every read and write throws it. */
     public volatile @Nullable CommandException failure;
 
+    public volatile boolean catchingUp;
+
     /** Whether calls to nodes wait until they are interrupted. */
     public volatile boolean nodeCallsBlock;
 
@@ -254,6 +256,11 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
     public ClusterState read() {
         refuse();
         return store.state();
+    }
+
+    @Override
+    public boolean isCatchingUp() {
+        return catchingUp;
     }
 
     @Override

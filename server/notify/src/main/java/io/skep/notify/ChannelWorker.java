@@ -70,6 +70,7 @@ final class ChannelWorker {
     }
 
     void step() throws InterruptedException {
+        boolean replayed = cluster.isCatchingUp();
         ClusterState state = cluster.localState();
         NotificationChannel channel = channel(state);
         if (channel == null) {
@@ -84,7 +85,7 @@ final class ChannelWorker {
             return;
         }
         List<Member> members = cluster.members();
-        if (leads(members)) {
+        if (!replayed && leads(members)) {
             track(state, members, channel);
         }
         Notification alarm = quorumAlarm.pending(state, members, channel, cluster.now());

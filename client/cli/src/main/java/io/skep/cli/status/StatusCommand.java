@@ -121,7 +121,7 @@ public final class StatusCommand implements Callable<Integer> {
         JsonView quorum = status.at("Quorum");
         JsonView nodes = status.at("Nodes");
         JsonView services = status.at("Services");
-        if (!quorum.has() || !nodes.has() || !services.has()) {
+        if (!quorum.has()) {
             out.println(text(status, "Node") + " is not a running manager, so only this node was checked.");
             return;
         }
@@ -130,6 +130,10 @@ public final class StatusCommand implements Callable<Integer> {
                         ? ", " + text(quorum, "Reachable") + "/" + text(quorum, "Managers") + " managers reachable"
                         : "")
                 + (text(quorum, "Leader").isEmpty() ? "" : ", leader " + text(quorum, "Leader")));
+        if (status.flag("CatchingUp")) {
+            out.println("State      catching up");
+            return;
+        }
         out.println("Nodes      " + text(nodes, "Ready") + "/" + text(nodes, "Total") + " ready");
         out.println("Services   " + text(services, "Healthy") + "/" + text(services, "Total") + " healthy");
     }

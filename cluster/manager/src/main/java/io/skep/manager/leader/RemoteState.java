@@ -34,6 +34,7 @@ public final class RemoteState extends StateCopiesGrpc.StateCopiesImplBase {
     private final ManagerEnvironment environment;
     private final CommandRouter router;
     private @Nullable ClusterState copy;
+    private volatile boolean fetched;
 
     /** The last fetch. Fetches run one after another, which bounds their memory on both sides. */
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
@@ -78,6 +79,11 @@ public final class RemoteState extends StateCopiesGrpc.StateCopiesImplBase {
             copy = null;
         }
         return copy == null ? own : copy;
+    }
+
+    /** Returns whether a leader has ever confirmed or replaced {@link #newest}. */
+    public boolean hasFetched() {
+        return fetched;
     }
 
     /** Updates the copy in the background, unless that is under way. */
@@ -133,6 +139,7 @@ public final class RemoteState extends StateCopiesGrpc.StateCopiesImplBase {
                 copy = scratch.state();
             }
         }
+        fetched = true;
         return newest();
     }
 

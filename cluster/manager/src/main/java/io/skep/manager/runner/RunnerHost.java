@@ -57,7 +57,7 @@ public final class RunnerHost implements AutoCloseable {
             runners.forEach(HostedRunner::stop);
             served = current;
         }
-        boolean leads = current != null && leads(current);
+        boolean leads = current != null && !current.isCatchingUp() && leads(current);
         for (HostedRunner<?> runner : runners) {
             runner.check(current, leads);
         }

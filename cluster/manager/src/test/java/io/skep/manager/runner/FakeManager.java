@@ -52,6 +52,7 @@ public final class FakeManager implements ClusterAccess {
     private String leaderId = NODE_ID;
     private @Nullable RuntimeException writeFailure;
     private int commands;
+    private boolean catchingUp;
 
     public FakeManager() {
         change(transaction -> transaction.put(
@@ -68,6 +69,15 @@ public final class FakeManager implements ClusterAccess {
 
     public synchronized void loseQuorum() {
         leaderId = "";
+    }
+
+    public synchronized void setCatchingUp(boolean value) {
+        catchingUp = value;
+    }
+
+    @Override
+    public synchronized boolean isCatchingUp() {
+        return catchingUp;
     }
 
     /** Makes each command throw; null ends that. */

@@ -106,6 +106,18 @@ final class RunnerHostTest {
     }
 
     @Test
+    void aLeaderThatReplaysItsLogRunsNoJob() throws InterruptedException {
+        runner.list(hanging("a"));
+        manager.setCatchingUp(true);
+        context.run(ofSeconds(3));
+        assertThat(runner.listings).isZero();
+
+        manager.setCatchingUp(false);
+        context.tick();
+        assertThat(manager.threads()).containsExactly("a");
+    }
+
+    @Test
     void aRunnerForFollowersStopsOnlyWithTheManager() throws InterruptedException {
         runner.onFollowers = true;
         runner.list(hanging("a"));

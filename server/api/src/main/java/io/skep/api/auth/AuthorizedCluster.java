@@ -62,6 +62,11 @@ final class AuthorizedCluster implements ClusterAccess {
     }
 
     @Override
+    public boolean isCatchingUp() {
+        return whole.isCatchingUp();
+    }
+
+    @Override
     public CommandResult execute(Command command) {
         Command known = command.toBuilder().setCaller(caller).build();
         CommandAuthorizer.require(whole.localState(), known);

@@ -89,7 +89,7 @@ public final class ProxyEndpoints {
 
     private Reply status() {
         ClusterAccess cluster = unfiltered.cluster();
-        ClusterState state = cluster.localState();
+        ClusterState state = cluster.lastKnownState();
         ClusterState visible = authorizedView.apply(state);
         ProxySettings settings = RouteTable.settings(state);
         ProxyStatus status = new ProxyStatus(state, visible, cluster.now());

@@ -46,7 +46,7 @@ public final class DaemonLogEndpoints {
 
     private Reply remote(Call call) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
-        Node node = ObjectLookup.findReadyNode(cluster.localState(), call.query("node"));
+        Node node = ObjectLookup.findReadyNode(cluster.lastKnownState(), call.query("node"));
         if (node.getId().equals(clusterProvider.nodeId())) {
             return local();
         }

@@ -83,6 +83,45 @@ public final class StatusEndpoints {
         return cluster == null ? ofThisNode() : ofCluster(cluster, true);
     }
 
+    /** Reports only what does not come from the cluster state, apart from the managers' names. */
+    private Reply ofReplay(ClusterAccess cluster, boolean administrator) {
+        ClusterState state = cluster.localState();
+        ClusterState visible = authorizedView.apply(state);
+        List<Member> members = cluster.members();
+        QuorumStatus quorum = QuorumStatus.of(members);
+        ClusterStatus status = new ClusterStatus(state, visible, members, cluster.now());
+        Subject self = new Subject("node", node.status().nodeId(), hostname);
+        List<StatusFinding> findings = new ArrayList<>(status.findings());
+        findings.removeIf(finding -> finding.category() != Category.QUORUM);
+        findings.add(new StatusFinding(
+                Severity.WARNING,
+                Category.MANAGER,
+                self,
+                "this manager is catching up after its start, so the state of nodes and services is not known yet",
+                new Hint("once it has a leader, that takes a few seconds; then check again", "skep status")));
+        if (administrator) {
+            findings.addAll(ClusterFindings.conditions(self, ownConditions()));
+        }
+        findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
+        return reply(hostname, findings, out -> {
+            out.flag("CatchingUp", true);
+            writeQuorum(out, quorum, visible, status.seesAllManagers());
+        });
+    }
+
+    private static void writeQuorum(JsonOut out, QuorumStatus quorum, ClusterState visible, boolean withCounts) {
+        Node leader = visible.nodes().get(quorum.leaderId());
+        out.object("Quorum", part -> {
+            part.flag("Available", quorum.isAvailable());
+            part.text("Leader", leader == null || !quorum.isAvailable() ? "" : DisplayFormat.name(leader));
+            if (withCounts) {
+                part.number("Managers", quorum.managers());
+                part.number("Reachable", quorum.reachable());
+                part.number("Required", quorum.required());
+            }
+        });
+    }
+
     private Reply ofThisNode() {
         SwarmNode.Status status = node.status();
         Subject self = new Subject("node", status.nodeId(), hostname);
@@ -115,6 +154,9 @@ public final class StatusEndpoints {
     }
 
     private Reply ofCluster(ClusterAccess cluster, boolean administrator) {
+        if (cluster.isCatchingUp()) {
+            return ofReplay(cluster, administrator);
+        }
         ClusterState state = cluster.localState();
         ClusterState visible = authorizedView.apply(state);
         List<Member> members = cluster.members();
@@ -147,21 +189,11 @@ public final class StatusEndpoints {
                 .toList();
         findings.removeIf(finding -> finding.severity() == Severity.NOTICE);
 
-        QuorumStatus quorum = QuorumStatus.of(members, state);
-        Node leader = visible.nodes().get(quorum.leaderId());
         return reply(self.name(), findings, out -> {
             if (!notices.isEmpty()) {
                 out.array("Notices", notices, StatusEndpoints::write);
             }
-            out.object("Quorum", part -> {
-                part.flag("Available", quorum.isAvailable());
-                part.text("Leader", leader == null || !quorum.isAvailable() ? "" : DisplayFormat.name(leader));
-                if (status.seesAllManagers()) {
-                    part.number("Managers", quorum.managers());
-                    part.number("Reachable", quorum.reachable());
-                    part.number("Required", quorum.required());
-                }
-            });
+            writeQuorum(out, QuorumStatus.of(members, state), visible, status.seesAllManagers());
             out.object("Nodes", part -> {
                 part.number("Total", nodes.size());
                 part.number(

@@ -67,7 +67,7 @@ public final class UsageEndpoints {
 
     private Reply usage(Call call) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
-        ClusterState visible = cluster.localState();
+        ClusterState visible = cluster.lastKnownState();
         List<NodeResult> nodes = ask(cluster, visible);
         List<TaskResult> tasks = new ArrayList<>();
         Map<String, List<TaskUsage>> byService = new HashMap<>();

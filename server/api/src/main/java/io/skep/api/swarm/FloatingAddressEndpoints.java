@@ -8,6 +8,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.control.command.FloatingAddressCommands;
 import io.skep.control.explain.FloatingAddressStatus;
+import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
 import io.skep.manager.ClusterAccess;
@@ -56,8 +57,11 @@ public final class FloatingAddressEndpoints {
 
     private Reply status() {
         ClusterAccess cluster = clusterProvider.cluster();
+        // Without a quorum, the state gives only the managers' names.
+        ClusterState state =
+                QuorumStatus.of(cluster.members()).isAvailable() ? cluster.lastKnownState() : cluster.localState();
         FloatingAddressStatus status = FloatingAddressStatus.of(
-                cluster.localState(), cluster.members(), clusterProvider.nodeId(), node.floatingAddress());
+                state, cluster.members(), clusterProvider.nodeId(), node.floatingAddress());
         return Reply.json(JsonOut.object(out -> {
             out.text("Address", status.address());
             out.text("Holder", status.holder());

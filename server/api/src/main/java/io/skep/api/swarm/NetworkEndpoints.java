@@ -169,7 +169,7 @@ public final class NetworkEndpoints {
         try {
             return cluster.read();
         } catch (CommandException e) {
-            return cluster.localState();
+            return cluster.isCatchingUp() ? ClusterState.empty() : cluster.localState();
         }
     }
 

@@ -63,7 +63,7 @@ public final class ConditionEndpoints {
         List<Entry> entries = new ArrayList<>();
         node.conditions().forEach(active -> entries.add(new Entry("", ConditionReports.of(active))));
         ClusterAccess cluster = node.cluster();
-        if (cluster != null) {
+        if (cluster != null && !cluster.isCatchingUp()) {
             ClusterState seen = cluster.localState();
             String self = node.status().nodeId();
             for (Node other : seen.nodes().values()) {

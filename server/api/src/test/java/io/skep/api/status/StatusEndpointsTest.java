@@ -107,6 +107,29 @@ class StatusEndpointsTest {
     }
 
     @Test
+    void aManagerThatIsCatchingUpListsNothingOfItsReplayedState() {
+        addNode(
+                "elm",
+                elm -> elm.getDescriptionBuilder().addConditionsBuilder().setType("disk_full"));
+        cluster.failure = new CommandException(CommandException.Code.UNAVAILABLE, "no leader");
+        assertThat(get("/skep/conditions")).contains("elm");
+        assertThat(get("/skep/usage")).contains("elm");
+        assertThat(get("/skep/proxy")).contains("'Enabled'");
+        assertThat(get("/networks")).contains("ingress");
+
+        cluster.catchingUp = true;
+
+        assertThat(get("/skep/status"))
+                .contains("'Healthy':false", "'CatchingUp':true", "'Quorum':{'Available':true", "is catching up")
+                .doesNotContain("'Nodes'", "'Services'", "elm");
+        assertThat(get("/skep/conditions")).doesNotContain("elm");
+        assertThat(get("/networks")).doesNotContain("ingress");
+        for (String path : List.of("/skep/usage", "/skep/proxy", "/skep/why/elm", "/nodes")) {
+            assertThat(get(path)).as(path).contains("no leader");
+        }
+    }
+
+    @Test
     void countsTheFindingsBeyondTheLimit() {
         for (int i = 0; i < 130; i++) {
             addNode("n" + i, down -> down.getStatusBuilder().setState(NodeStatus.State.DOWN));

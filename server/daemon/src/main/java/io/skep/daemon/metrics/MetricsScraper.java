@@ -45,8 +45,10 @@ final class MetricsScraper {
                         ? engine.containers().listed()
                         : List.of();
         ClusterAccess cluster = sources.node().cluster();
-        activity.follow(cluster);
-        tasks.follow(cluster);
+        // A replayed commit was counted before the restart.
+        ClusterAccess current = cluster == null || cluster.isCatchingUp() ? null : cluster;
+        activity.follow(current);
+        tasks.follow(current);
 
         new NodeMetrics(out, sources).write(containers, cluster != null);
         activity.write(out, cluster != null);

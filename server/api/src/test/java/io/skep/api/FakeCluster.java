@@ -47,6 +47,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -79,6 +80,9 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
     public volatile @Nullable CommandException failure;
 
     public volatile boolean catchingUp;
+
+    /** If set, it is the local state, on which the control loop does not act. */
+    public volatile @Nullable ClusterState frozen;
 
     /** Whether calls to nodes wait until they are interrupted. */
     public volatile boolean nodeCallsBlock;
@@ -265,7 +269,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
 
     @Override
     public ClusterState localState() {
-        return store.state();
+        return Objects.requireNonNullElseGet(frozen, store::state);
     }
 
     private void refuse() {

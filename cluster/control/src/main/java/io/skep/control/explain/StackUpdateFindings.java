@@ -4,6 +4,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.UpdateText;
 import io.skep.store.ClusterState;
+import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import java.time.Duration;
@@ -33,6 +34,21 @@ public final class StackUpdateFindings {
                 .map(update -> of(state, update, now))
                 .filter(Objects::nonNull)
                 .toList();
+    }
+
+    /**
+     * Returns whether a finding is about a service that a safe update has stopped or is starting, so that the finding
+     * about the update says all. A service that was unhealthy before is not explained by it.
+     */
+    public static boolean explains(ClusterState state, StatusFinding finding) {
+        Service service = state.services().get(finding.subject().id());
+        StackUpdate update = service == null ? null : StackUpdates.active(state, service);
+        String name = finding.subject().name();
+        return update != null
+                && finding.category() == StatusFinding.Category.SERVICE
+                && update.getPhaseValue() > Phase.PREPARING_VALUE
+                && (update.getProtectsData() || update.getAppliedList().contains(name))
+                && !update.getUnhealthyBeforeList().contains(name);
     }
 
     private static @Nullable StatusFinding of(ClusterState state, StackUpdate update, Instant now) {

@@ -11,15 +11,19 @@ import io.skep.api.Routes;
 import io.skep.api.http.Reply;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.node.SwarmNode.LocalState;
 import io.skep.node.SwarmNode.Status;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -127,6 +131,46 @@ class StatusEndpointsTest {
         for (String path : List.of("/skep/usage", "/skep/proxy", "/skep/why/elm", "/nodes")) {
             assertThat(get(path)).as(path).contains("no leader");
         }
+    }
+
+    /** Returns the status while stack shop has an update, and its service has no task. */
+    private String duringUpdate(Consumer<StackUpdate.Builder> edit) {
+        Service.Builder web = Service.newBuilder().setId("web-id");
+        web.getSpecBuilder().getReplicatedBuilder().setReplicas(1);
+        web.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .setName("shop_web")
+                .putLabels("com.docker.stack.namespace", "shop");
+        StackUpdate.Builder update = StackUpdate.newBuilder()
+                .setId("update")
+                .setStack("shop")
+                .setSince(Times.of(Instant.now()))
+                .setProtectsData(true)
+                .setPhase(StackUpdate.Phase.COPYING);
+        edit.accept(update);
+        Transaction transaction = new Transaction(cluster.localState(), Instant.now());
+        transaction.put(Kind.SERVICE, web.build());
+        transaction.put(Kind.STACK_UPDATE, update.build());
+        cluster.frozen = transaction.commit();
+        return get("/skep/status");
+    }
+
+    @Test
+    void aSafeUpdateThatStopsAServiceIsOnlyANotice() {
+        assertThat(duringUpdate(_ -> {})).contains("'Healthy':true", "'Severity':'notice','Kind':'stack'");
+        assertThat(duringUpdate(update -> update.setPhase(StackUpdate.Phase.STARTING)))
+                .contains("'Healthy':true");
+
+        String missing = "0/1 tasks running";
+        assertThat(duringUpdate(update -> update.setPhase(StackUpdate.Phase.PREPARING)))
+                .contains(missing);
+        assertThat(duringUpdate(update -> update.addUnhealthyBefore("shop_web")))
+                .contains(missing);
+        assertThat(duringUpdate(update -> update.setPhase(StackUpdate.Phase.STARTING)
+                        .setProtectsData(false)
+                        .addApplied("shop_other")))
+                .as("a stack that rolls")
+                .contains(missing);
     }
 
     @Test

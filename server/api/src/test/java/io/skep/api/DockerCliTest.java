@@ -426,4 +426,32 @@ class DockerCliTest {
                 .contains("could not be accessed on a registry");
         assertThat(cluster.localState().table(Kind.SERVICE).byName("web")).isNotNull();
     }
+
+    @ParameterizedTest
+    @MethodSource("io.skep.api.DockerCli#programs")
+    void misspelledLabelsOfAStackFileAreNotIgnored(String program) throws Exception {
+        DockerCli docker = docker(program);
+        Path file = directory.resolve("labels.yaml");
+        String stack = """
+                version: "3.8"
+                services:
+                  app: {image: "bb:1", volumes: ["data:/data"], networks: [inner], %s}
+                volumes: {data: {%s}}
+                networks: {inner: {%s}}
+                """;
+        String[] deploy = {"stack", "deploy", "--resolve-image=never", "-c", file.toString(), "vpn"};
+        for (List<String> row : List.of(
+                List.of("", "", "labels: {io.skep.reserve: x}", "io.skep.reserved"),
+                List.of("", "labels: {io.skep.bakup: x}", "", "io.skep.backup"),
+                List.of("deploy: {labels: {io.skep.network_mode: 'service:vpn'}}", "", "", "io.skep.network-mode"),
+                List.of("deploy: {labels: {io.skep.backup.comand: dump}}", "", "", "io.skep.backup.command"))) {
+            java.nio.file.Files.writeString(file, stack.formatted(row.get(0), row.get(1), row.get(2)));
+            assertThat(docker.run(deploy).err()).contains("did you mean " + row.get(3) + "?");
+        }
+
+        java.nio.file.Files.writeString(file, stack.formatted("labels: {io.skep.network_mode: 'service:vpn'}", "", ""));
+        docker.ok(deploy);
+        // Docker prints the warnings of an update, but not those of a new service.
+        assertThat(docker.run(deploy).err()).contains("container label io.skep.network_mode has no effect");
+    }
 }

@@ -18,7 +18,10 @@ import java.util.stream.Collectors;
 
 /** Lists stacks, and the tasks of one. */
 public final class StackListing {
-    /** A stack with the counts of its running and desired tasks, neither of which includes jobs or tasks that have completed for good. */
+    /**
+     * A stack with the counts of its running and desired tasks, neither of which includes jobs or tasks that have
+     * completed for good.
+     */
     public record Stack(String name, int services, long running, long desired, List<String> ports) {}
 
     /** A task, or a placeholder with an empty ID for a service without tasks. */
@@ -59,7 +62,9 @@ public final class StackListing {
                     services.size(),
                     running,
                     running < desired ? Math.max(running, desired - completed(stack.getKey())) : desired,
-                    services.stream().flatMap(service -> ports(service).stream()).toList()));
+                    services.stream()
+                            .flatMap(service -> ports(service).stream())
+                            .toList()));
         }
         return stacks;
     }

@@ -32,7 +32,11 @@ final class StackListingTest {
         daemon.respond("/services", list(service("web", 1), service("migrate", 0), service("seed", 0)));
         daemon.respond(
                 "/tasks",
-                list(task("web", 1, "running"), task("migrate", 1, "complete"), task("seed", 1, older), task("seed", 2, newer)));
+                list(
+                        task("web", 1, "running"),
+                        task("migrate", 1, "complete"),
+                        task("seed", 1, older),
+                        task("seed", 2, newer)));
 
         try (StackApi api = new StackApi(daemon)) {
             assertThat(new StackListing(api).stacks())

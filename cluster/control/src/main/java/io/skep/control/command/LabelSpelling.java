@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.EditDistance;
+import io.skep.common.label.LabelTarget;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.image.ImageUpdatePolicy;
 import io.skep.control.model.CommandException;
@@ -9,6 +10,7 @@ import io.skep.control.model.ObjectLabels;
 import io.skep.control.proxy.ProxyLabels;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Other unknown labels are accepted, and so is any label that the object already has.
  */
-final class LabelSpelling {
+public final class LabelSpelling {
     private static final int TYPING_ERRORS_MAX = 2;
     private static final int KEY_LENGTH_MAX = 64;
 
@@ -48,6 +50,28 @@ final class LabelSpelling {
                         .flatMap(labels -> labels.keys().stream())
                         .collect(Collectors.toSet());
         check(ObjectLabels.of(spec, current), previous);
+    }
+
+    /**
+     * Returns a warning for each container label that is, or misspells, a service label. A stack file's {@code labels}
+     * sets container labels.
+     */
+    public static List<String> warnings(ServiceSpec spec) {
+        ObjectLabels none = new ObjectLabels(LabelTarget.SERVICE, Set.of(), Set.of());
+        List<String> serviceKeys = SkepLabel.serviceKeys(SkepLabel.PREFIX);
+        List<String> warnings = new ArrayList<>();
+        for (String key :
+                new TreeSet<>(spec.getTask().getContainer().getLabelsMap().keySet())) {
+            String meant = serviceKeys.contains(key) ? key : meant(key, none);
+            if (meant != null
+                    && !key.equals(SkepLabel.NAME.key())
+                    && !spec.getAnnotations().containsLabels(meant)) {
+                warnings.add("container label " + key + " has no effect; make it "
+                        + (meant.equals(key) ? "a service label" : "the service label " + meant)
+                        + " with --label, or move it to deploy.labels in the stack file");
+            }
+        }
+        return warnings;
     }
 
     /** Checks the labels that a command adds. */

@@ -85,10 +85,6 @@ public final class HostOptionResolver {
                         + " it; to activate it, run \"docker service update --label-rm " + label.key() + " "
                         + ShellWords.quote(spec.getAnnotations().getName()) + "\" and add it again");
             }
-            if (value == null && spec.getTask().getContainer().containsLabels(label.key())) {
-                warnings.add("container label " + label.key() + " has no effect; make it a service label with --label,"
-                        + " or move it to deploy.labels in the stack file");
-            }
         }
         return warnings;
     }

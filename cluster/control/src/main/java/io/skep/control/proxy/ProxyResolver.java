@@ -189,10 +189,7 @@ public final class ProxyResolver {
     public static List<String> warnings(ClusterState state, ServiceSpec spec) {
         String noEffect = "label " + SkepLabel.PROXY_HOST.key() + " has no effect";
         if (!spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
-            return spec.getTask().getContainer().containsLabels(SkepLabel.PROXY_HOST.key())
-                    ? List.of("container " + noEffect
-                            + "; make it a service label with --label, or move it to deploy.labels in the stack file")
-                    : List.of();
+            return List.of();
         }
         if (!RouteTable.settings(state).getEnabled()) {
             return List.of(noEffect + " while the proxy is off; start it with \"skep proxy up\"");

@@ -212,7 +212,7 @@ class HostOptionsTest {
         create(spec);
 
         assertThat(options().getPrivileged()).isFalse();
-        assertThat(HostOptionResolver.warnings(web().getSpec()))
+        assertThat(LabelSpelling.warnings(web().getSpec()))
                 .singleElement()
                 .asString()
                 .contains("deploy.labels");

@@ -14,6 +14,7 @@ import io.skep.wire.Node;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +64,8 @@ class LabelSpellingTest {
         "service, schedule.zone, schedule.timezone",
         "volume, Volume, volume",
         "volume, volume.writer, volume.writers",
+        "volume, bakup, backup",
+        "network, reserve, reserved",
         "secret, proxy.certificat, proxy.certificate",
         "node, regsitry, registry"
     })
@@ -113,6 +116,29 @@ class LabelSpellingTest {
         assertThat(update(id, ControlFixtures.spec("web", 1).build())).isNull();
         assertThat(update(id, ControlFixtures.spec("web", 2).build())).isNull();
         assertThat(update(id, misspelled)).startsWith("unknown label " + key);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "network_mode, the service label io.skep.network-mode",
+        "backup.comand, the service label io.skep.backup.command",
+        "network-mode, a service label",
+        "proxy.host, a service label",
+        "name,",
+        "team,"
+    })
+    void warnsOfAServiceLabelOnTheContainer(String name, @Nullable String advice) {
+        String key = "io.skep." + name;
+        ServiceSpec spec = LabelCommands.setting("container", Map.of(key, "x"))
+                .getCreateService()
+                .getSpec();
+
+        assertThat(LabelSpelling.warnings(spec))
+                .isEqualTo(
+                        advice == null
+                                ? List.of()
+                                : List.of("container label " + key + " has no effect; make it " + advice
+                                        + " with --label, or move it to deploy.labels in the stack file"));
     }
 
     private @Nullable String update(String id, ServiceSpec spec) {

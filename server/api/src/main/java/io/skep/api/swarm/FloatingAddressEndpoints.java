@@ -60,8 +60,8 @@ public final class FloatingAddressEndpoints {
         // Without a quorum, the state gives only the managers' names.
         ClusterState state =
                 QuorumStatus.of(cluster.members()).isAvailable() ? cluster.lastKnownState() : cluster.localState();
-        FloatingAddressStatus status = FloatingAddressStatus.of(
-                state, cluster.members(), clusterProvider.nodeId(), node.floatingAddress());
+        FloatingAddressStatus status =
+                FloatingAddressStatus.of(state, cluster.members(), clusterProvider.nodeId(), node.floatingAddress());
         return Reply.json(JsonOut.object(out -> {
             out.text("Address", status.address());
             out.text("Holder", status.holder());

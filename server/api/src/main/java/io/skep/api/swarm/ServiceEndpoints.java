@@ -13,6 +13,7 @@ import io.skep.api.volume.VolumeSurveyor;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.command.LabelSpelling;
 import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
 import io.skep.control.image.WatchedService;
@@ -221,6 +222,7 @@ public final class ServiceEndpoints {
         List<String> warnings = new ArrayList<>(VolumeWarnings.of(state, service));
         warnings.addAll(BackupExclusions.warnings(before, state, service));
         warnings.addAll(MountCoverage.updateWarnings(state, service));
+        warnings.addAll(LabelSpelling.warnings(service.getSpec()));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
         warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
         warnings.addAll(UnservedPorts.warnings(state, service));

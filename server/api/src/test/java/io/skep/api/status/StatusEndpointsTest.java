@@ -112,9 +112,7 @@ class StatusEndpointsTest {
 
     @Test
     void aManagerThatIsCatchingUpListsNothingOfItsReplayedState() {
-        addNode(
-                "elm",
-                elm -> elm.getDescriptionBuilder().addConditionsBuilder().setType("disk_full"));
+        addNode("elm", elm -> elm.getDescriptionBuilder().addConditionsBuilder().setType("disk_full"));
         cluster.failure = new CommandException(CommandException.Code.UNAVAILABLE, "no leader");
         assertThat(get("/skep/conditions")).contains("elm");
         assertThat(get("/skep/usage")).contains("elm");

@@ -160,7 +160,8 @@ public final class BackupRunner {
     private byte[] encrypt(ClusterState state, BackupSettings settings) throws IOException {
         int workFactor = Runtime.getRuntime().maxMemory() > 100 << 20 ? 15 : 14;
         return AgeFile.encrypt(
-                withOutcomes(cluster.backUp(state)).encode(), List.of(new AgePassphrase(settings.getPassword(), workFactor)));
+                withOutcomes(cluster.backUp(state)).encode(),
+                List.of(new AgePassphrase(settings.getPassword(), workFactor)));
     }
 
     /**

@@ -138,7 +138,7 @@ class VolumeMoveTest {
         assertThat(manager.docker("volume", "inspect", "-f", "{{.Status.Warning}}", "data")
                         .expect())
                 .contains(warning);
-        assertThat(client.skep("volume", "inspect", "data").expect()).doesNotContain(manager.name());
+        assertThat(client.skep("volume", "ls").expect()).doesNotContain(manager.name());
         assertThat(client.skep("status").out()).doesNotContain("copy");
     }
 

@@ -323,6 +323,7 @@ public final class AgentCore {
                     .clearRecoveringTasks()
                     .clearUnconfirmedTasks()
                     .clearDevices()
+                    .clearBackendFailures()
                     .build();
         }
 

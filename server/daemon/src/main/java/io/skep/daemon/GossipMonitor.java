@@ -2,6 +2,7 @@ package io.skep.daemon;
 
 import io.skep.common.EngineException;
 import io.skep.common.Subnet;
+import io.skep.control.cluster.GossipAnnouncements;
 import io.skep.control.cluster.GossipPresence;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
@@ -15,6 +16,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.ReportSessions;
+import io.skep.wire.UnannouncedTasks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Records, on the leader, which nodes are missing from gossip. A node behind NAT cannot tell that itself. */
+/**
+ * Records, on the leader, which nodes and tasks are missing from gossip. A node behind NAT cannot tell that itself, and
+ * a Docker Engine does not.
+ */
 final class GossipMonitor {
     static final Duration PERIOD = Duration.ofSeconds(5);
 
@@ -34,6 +39,7 @@ final class GossipMonitor {
     private final SwarmNode node;
     private final @Nullable Engine engine;
     private final GossipPresence presence = new GossipPresence();
+    private final GossipAnnouncements announcements = new GossipAnnouncements();
     private final AtomicBoolean checking = new AtomicBoolean();
 
     GossipMonitor(SwarmNode node, @Nullable Engine engine) {
@@ -65,6 +71,7 @@ final class GossipMonitor {
                 || !managers.stream()
                         .allMatch(each -> storesTheStatus(state.nodes().get(each.nodeId())))) {
             presence.reset();
+            announcements.reset();
             return;
         }
         Map<String, Boolean> changes = Optional.ofNullable(engine)
@@ -76,11 +83,15 @@ final class GossipMonitor {
                                 .map(member -> Subnet.text(member.address()))
                                 .collect(Collectors.toSet())))
                 .orElseGet(() -> cleared(state));
-        if (!changes.isEmpty()) {
+        Map<String, UnannouncedTasks> unannounced = announcements.sample(
+                state,
+                (network, address) ->
+                        engine != null && engine.networks().cluster().isUnannounced(network, address));
+        if (!changes.isEmpty() || !unannounced.isEmpty()) {
             cluster.execute(Command.newBuilder()
                     .setRequestId(new RandomIds().nextId())
                     .setReportSessions(
-                            ReportSessions.newBuilder().setManagerId(selfId).putAllMissingFromGossip(changes))
+                            ReportSessions.newBuilder().setManagerId(selfId).putAllMissingFromGossip(changes).putAllUnannounced(unannounced))
                     .build());
         }
     }

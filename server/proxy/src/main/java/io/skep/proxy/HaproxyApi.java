@@ -13,11 +13,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** A client of HAProxy's runtime API. Arguments must be free of whitespace and semicolons. */
 final class HaproxyApi {
     private static final int TIMEOUT_SECONDS = 20;
+    private static final Pattern TABLE_VALUE = Pattern.compile(" (\\w+)=(-?[0-9]{1,10})");
 
     /** HAProxy has responded with an error. */
     static final class RejectedException extends IOException {
@@ -74,6 +76,23 @@ final class HaproxyApi {
             expectSilence("add map " + version + " <<\n" + batch);
         }
         expectSilence("commit map " + version);
+    }
+
+    /** Returns the values of each entry in a stick table with integer keys. */
+    Map<Integer, Map<String, Integer>> table(String table) throws IOException {
+        Map<Integer, Map<String, Integer>> entries = new HashMap<>();
+        for (String line : expect("show table " + table, "# table: ").lines().toList()) {
+            Map<String, Integer> values = new HashMap<>();
+            TABLE_VALUE
+                    .matcher(line)
+                    .results()
+                    .forEach(value -> values.put(value.group(1), (int) Long.parseLong(value.group(2))));
+            Integer key = values.get("key");
+            if (key != null) {
+                entries.put(key, values);
+            }
+        }
+        return entries;
     }
 
     /** Returns the files of a certificate list. */

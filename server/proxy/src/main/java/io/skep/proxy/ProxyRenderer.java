@@ -54,6 +54,7 @@ final class ProxyRenderer {
                         .replace("@URL_PORT@", https == HTTPS_PORT_DEFAULT ? "" : ":" + https)
                         .replace("@BACKEND_RANGE@", ProxyBackend.RANGE.toString())
                         .replace("@BLOCK_SIZE@", Integer.toString(ProxyBackend.BLOCK_SIZE))
+                        .replace("@BLOCKS@", Integer.toString(ProxyBackend.BLOCKS))
                         .replace("@DASHBOARD@", servers));
         Map<String, String> lan = new HashMap<>();
         Stream.concat(
@@ -87,15 +88,15 @@ final class ProxyRenderer {
             if (route.getDashboard()) {
                 routes.put(key, access + "dashboard");
             } else if (backend != null) {
-                routes.put(
-                        key,
-                        access
-                                + ByteBuffer.wrap(backend.address().getAddress())
-                                        .getInt()
-                                + (route.getMaintenance() ? ":maintenance" : ""));
+                routes.put(key, access + key(backend) + (route.getMaintenance() ? ":maintenance" : ""));
             }
         }
         return routes;
+    }
+
+    /** Returns the number that stands for a backend in HAProxy's map and stick tables. */
+    static int key(ProxyBackend backend) {
+        return ByteBuffer.wrap(backend.address().getAddress()).getInt();
     }
 
     private static Stream<HaproxySetup.Certificate> certificates(ServedCertificate served) {

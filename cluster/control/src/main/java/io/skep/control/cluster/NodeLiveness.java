@@ -182,6 +182,16 @@ public final class NodeLiveness implements Loop {
                                 .build());
             }
         });
+        report.getUnannouncedMap().forEach((id, tasks) -> {
+            Node node = transaction.state().nodes().get(id);
+            if (node != null && !node.getStatus().getUnannounced().equals(tasks)) {
+                transaction.put(
+                        Kind.NODE,
+                        node.toBuilder()
+                                .setStatus(node.getStatus().toBuilder().setUnannounced(tasks))
+                                .build());
+            }
+        });
         for (String id : report.getLostNodeIdsList()) {
             Map<String, Lease> known = leases.get(id);
             if (known == null) {

@@ -9,16 +9,21 @@ import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.IPAMConfig;
+import io.skep.wire.Network;
 import io.skep.wire.Node;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.Service;
+import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,6 +36,7 @@ public final class ProxyStatus {
     private final ProxySettings settings;
     private final RouteTable table;
     private final CertificateFindings certificates;
+    private final Instant now;
 
     /**
      * Creates the status of one snapshot of the state.
@@ -43,6 +49,38 @@ public final class ProxyStatus {
         this.settings = RouteTable.settings(state);
         this.table = RouteTable.of(state);
         this.certificates = new CertificateFindings(state, now);
+        this.now = now;
+    }
+
+    /** Returns the subnets from which the proxy connects to tasks. */
+    public List<String> sourceSubnets() {
+        Network ingress = Lookups.ingress(state);
+        return ingress == null
+                ? List.of()
+                : ingress.getIpam().getConfigsList().stream()
+                        .map(IPAMConfig::getSubnet)
+                        .toList();
+    }
+
+    /** Returns the routed services with unreachable tasks. {@code skep status} has them from {@link ClusterStatus}. */
+    public List<StatusFinding> failingBackends() {
+        List<StatusFinding> findings = new ArrayList<>();
+        for (String id : routes().stream().map(ProxyRoute::getServiceId).distinct().toList()) {
+            Service service = state.services().get(id);
+            List<TaskOutage> outages = service == null
+                    ? List.of()
+                    : ServiceHealth.of(state, service, now).outages();
+            if (service != null && !outages.isEmpty()) {
+                findings.add(warning(
+                        Subject.of(service),
+                        DisplayFormat.name(outages.getFirst().task()) + " "
+                                + outages.getFirst().faults().getFirst().message(),
+                        new Hint(
+                                "see what it listens on",
+                                "skep why " + ShellWords.quote(DisplayFormat.serviceName(service)))));
+            }
+        }
+        return findings;
     }
 
     public List<ProxyRoute> routes() {
@@ -174,14 +212,40 @@ public final class ProxyStatus {
                 collector.add(name, new Diagnosis(finding.message(), List.of(), finding.hints()));
             }
         }
+        String failing = explainBackend(service, collector) ? ", but requests fail" : "";
         for (ProxyRoute route : routes()) {
             if (route.getServiceId().equals(service.getId())) {
                 collector.add(
                         url(route),
                         Diagnosis.of("routed to port " + route.getPort() + " for "
-                                + (route.getLanOnly() ? "LAN" : "all") + " clients; certificate: "
+                                + (route.getLanOnly() ? "LAN" : "all") + " clients" + failing + "; certificate: "
                                 + certificate(route).summary()));
             }
         }
+    }
+
+    /** Adds the symptoms of tasks that may still be starting, and returns whether all running tasks fail. */
+    private boolean explainBackend(Service service, FindingCollector collector) {
+        ProxyFaults proxy = new ProxyFaults(state, service, now);
+        List<Task> running = state.tasksOfService(service.getId()).stream()
+                .filter(task -> TaskStates.isServing(task) && !TaskStates.isStopped(state, task))
+                .toList();
+        int failing = 0;
+        for (Task task : running) {
+            ProxyFaults.Symptom symptom = proxy.symptom(task);
+            TaskOutage outage = TaskOutage.of(state, task, proxy, now);
+            if (symptom != null && outage == null) {
+                TaskSockets sockets = TaskSockets.of(task);
+                collector.add(
+                        DisplayFormat.name(task),
+                        new Diagnosis(
+                                "may still be starting: it " + symptom.fault().message()
+                                        + (sockets == null ? "" : "; it " + sockets.describe()),
+                                List.of(),
+                                symptom.fault().hints()));
+            }
+            failing += symptom != null || (outage != null && !outage.partial()) ? 1 : 0;
+        }
+        return failing > 0 && failing == running.size();
     }
 }

@@ -134,6 +134,7 @@ public record ServiceHealth(
     private static Collection<Slot> slots(ClusterState state, Service service, Instant now) {
         Instant recent = now.minus(CRASH_LOOP_WINDOW);
         Map<SlotKey, Slot> slots = new LinkedHashMap<>();
+        ProxyFaults proxy = new ProxyFaults(state, service, now);
         boolean job = TaskStates.isJob(service);
         for (Task task : state.tasksOfService(service.getId())) {
             if (task.getDesiredState() == TaskState.REMOVE
@@ -148,7 +149,7 @@ public record ServiceHealth(
             }
             TaskState reached = task.getStatus().getState();
             if (isServing(state, task)) {
-                TaskOutage outage = TaskOutage.of(task, now);
+                TaskOutage outage = TaskOutage.of(state, task, proxy, now);
                 slot.running = true;
                 slot.reachable |= outage == null;
                 slot.outage = outage == null ? slot.outage : outage;

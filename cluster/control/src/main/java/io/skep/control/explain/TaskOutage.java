@@ -7,11 +7,15 @@ import io.skep.control.model.TaskPorts;
 import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskSockets.Binding;
 import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
 import io.skep.wire.BrokenStep;
 import io.skep.wire.ClosedPort;
+import io.skep.wire.Network;
+import io.skep.wire.Node;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Reachability;
 import io.skep.wire.Task;
+import io.skep.wire.UnannouncedTasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,7 +27,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why clients cannot reach a running task, judged from its node's report. A port on which no task of the slot has ever
+ * Why clients cannot reach a running task, judged from the reports of its node and of the proxies. A port on which no task of the slot has ever
  * listened is no outage, because many services publish ports that they do not use.
  *
  * @param faults the first broken step comes first
@@ -41,25 +45,58 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
      */
     public record Fault(String step, String message, List<Hint> hints) {}
 
-    /** Returns null if nothing is known to be broken. */
-    static @Nullable TaskOutage of(Task task, Instant now) {
-        if (!task.getStatus().getContainer().hasReachability()) {
-            return null;
-        }
-        Reachability report = task.getStatus().getContainer().getReachability();
+    /**
+     * Returns null if nothing is known to be broken.
+     *
+     * @param proxy of the task's service
+     */
+    static @Nullable TaskOutage of(ClusterState state, Task task, ProxyFaults proxy, Instant now) {
         List<Fault> faults = new ArrayList<>();
-        report.getBrokenList().forEach(step -> faults.add(fault(step)));
+        task.getStatus().getContainer().getReachability().getBrokenList().forEach(step -> faults.add(fault(step)));
+        addUnannounced(state, task, faults);
+        boolean cutOff = !faults.isEmpty();
         TaskSockets sockets = TaskSockets.of(task);
         if (sockets != null) {
             addPorts(task, sockets, Duration.between(TaskStates.statusTime(task), now), faults);
         }
+        // The proxy sees the effects of the other faults too.
+        String proxyPort = "port " + task.getSpec().getProxyPort() + "/tcp";
+        Fault atProxy = cutOff || faults.stream().anyMatch(fault -> fault.message().contains(proxyPort))
+                ? null
+                : proxy.of(task);
+        if (atProxy != null) {
+            faults.add(atProxy);
+        }
         if (faults.isEmpty()) {
             return null;
         }
-        boolean partial = report.getBrokenCount() == 0
-                && sockets != null
-                && TaskPorts.served(task).stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE);
+        Set<Integer> served = TaskPorts.served(task);
+        if (atProxy != null) {
+            served.remove(task.getSpec().getProxyPort());
+        }
+        boolean partial =
+                !cutOff && sockets != null && served.stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE);
         return new TaskOutage(task, List.copyOf(faults), partial);
+    }
+
+    /** The leader checks the announcements of nodes that send no reports. */
+    private static void addUnannounced(ClusterState state, Task task, List<Fault> faults) {
+        Node node = state.nodes().get(task.getNodeId());
+        if (node == null) {
+            return;
+        }
+        for (UnannouncedTasks.Entry entry : node.getStatus().getUnannounced().getEntriesList()) {
+            Network network = entry.getTaskId().equals(task.getId()) ? state.networks().get(entry.getNetworkId()) : null;
+            if (network != null) {
+                faults.add(new Fault(
+                        "name",
+                        "is not announced on network " + network.getSpec().getAnnotations().getName() + ", so "
+                                + (network.getSpec().getIngress()
+                                        ? "neither published ports nor the HTTPS proxy lead to it"
+                                        : "its names and virtual IP do not lead to it"),
+                        List.of()));
+            }
+        }
     }
 
     private static Fault fault(BrokenStep step) {

@@ -1,0 +1,181 @@
+package io.skep.control.explain;
+
+import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.TaskOutage.Fault;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskPorts;
+import io.skep.control.model.TaskSockets;
+import io.skep.control.model.TaskSockets.Binding;
+import io.skep.control.model.TaskStates;
+import io.skep.control.proxy.RouteTable;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Kind;
+import io.skep.wire.ClosedPort;
+import io.skep.wire.ListeningSocket;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeJob;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Judges the step from the HTTPS proxy to the tasks of one service: by a task's sockets where they explain a failure,
+ * and otherwise by what the nodes' proxies report. These do not know which task a request went to, so a report means
+ * that all have failed.
+ */
+final class ProxyFaults {
+    static final String STEP = "proxy";
+
+    /** For a task that shows no sign of having started, which may be migrating its data. */
+    private static final Duration SLOW_START = Duration.ofMinutes(5);
+
+    /** A proxy forgets failed requests within this time. */
+    private static final Duration AFTERMATH = Duration.ofMinutes(1);
+
+    /** A fault, and the age until which a task may have it because it is starting. */
+    record Symptom(Fault fault, Duration grace) {}
+
+    private final boolean routed;
+    private final @Nullable BackendFailure failure;
+    private final Instant now;
+
+    ProxyFaults(ClusterState state, Service service, Instant now) {
+        this.now = now;
+        this.routed = service.getSpec().hasProxy()
+                && RouteTable.settings(state).getEnabled()
+                && StackUpdates.active(state, service) == null;
+        this.failure = routed ? reported(state, service, now) : null;
+    }
+
+    private static @Nullable BackendFailure reported(ClusterState state, Service service, Instant now) {
+        return state.nodes().values().stream()
+                .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
+                .flatMap(node -> node.getDescription().getBackendFailuresList().stream())
+                .filter(each -> each.getServiceId().equals(service.getId()))
+                .min(Comparator.comparing(BackendFailure::getMaybeStarting)
+                        .thenComparingInt(BackendFailure::getKindValue))
+                .filter(each -> each.getKind() == Kind.TLS || !isInterruptedByBackup(state, service, now))
+                .orElse(null);
+    }
+
+    /** An application also fails while its stack's database is paused. */
+    private static boolean isInterruptedByBackup(ClusterState state, Service service, Instant now) {
+        String stack = StackUpdates.stackOf(service);
+        return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack))
+                .stream()
+                        .flatMap(each -> VolumeRecords.mounts(state, each).stream())
+                        .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
+                        .filter(volume -> volume.hasJob() && volume.getJob().getMode() != VolumeJob.Mode.LIVE)
+                        .anyMatch(volume -> isRecent(volume.getJob(), now));
+    }
+
+    private static boolean isRecent(VolumeJob job, Instant now) {
+        return (job.getPhase() != VolumeJob.Phase.SUCCEEDED && job.getPhase() != VolumeJob.Phase.FAILED)
+                || now.isBefore(ProtoTimes.instant(job.getSince()).plus(AFTERMATH));
+    }
+
+    /** Returns the fault of a running task that has had time to start, or null. */
+    @Nullable
+    Fault of(Task task) {
+        Symptom symptom = symptom(task);
+        return symptom == null || now.isBefore(TaskStates.statusTime(task).plus(symptom.grace()))
+                ? null
+                : symptom.fault();
+    }
+
+    /** Returns what keeps the proxy's requests from a running task, or null. */
+    @Nullable
+    Symptom symptom(Task task) {
+        int port = task.getSpec().getProxyPort();
+        if (!routed || port == 0) {
+            return null;
+        }
+        List<ClosedPort> closed =
+                task.getStatus().getContainer().getReachability().getClosedList();
+        TaskSockets sockets = TaskSockets.of(task);
+        Duration grace = TaskPorts.startGrace(
+                closed.stream().mapToInt(ClosedPort::getStartupSeconds).max().orElse(0));
+        if (sockets != null && sockets.binding(port) == Binding.LOOPBACK) {
+            return new Symptom(
+                    fault("refuses the HTTPS proxy, because port " + port + "/tcp is open only on loopback", bind(port)),
+                    grace);
+        }
+        if (sockets != null && sockets.binding(port) == Binding.NONE) {
+            return new Symptom(
+                    fault(
+                            "refuses the HTTPS proxy, because nothing listens on port " + port + "/tcp",
+                            sockets.reachable().isEmpty() ? logs(task) : label(task, sockets)),
+                    sockets.sockets().stream().allMatch(ListeningSocket::getUdp) && closed.isEmpty()
+                            ? SLOW_START
+                            : grace);
+        }
+        Fault fault = failure == null ? null : describe(failure, task, sockets);
+        return failure == null || fault == null
+                ? null
+                : new Symptom(fault, failure.getMaybeStarting() ? SLOW_START : grace);
+    }
+
+    /** Returns null for a kind that only a later release knows. */
+    private static @Nullable Fault describe(BackendFailure failure, Task task, @Nullable TaskSockets sockets) {
+        int number = task.getSpec().getProxyPort();
+        String port = "port " + number + "/tcp";
+        Hint network = new Hint("on the task's node and the proxy's, check the network", "skep doctor");
+        return switch (failure.getKind()) {
+            case NO_TASK -> fault("is unknown to the routing mesh, so the HTTPS proxy responds with 503", network);
+            case REFUSED ->
+                fault("refuses the HTTPS proxy's connections to " + port, bind(number), label(task, sockets));
+            case NO_CONNECTION -> fault("lets the HTTPS proxy's connections to " + port + " time out", network, logs(task));
+            case NO_RESPONSE ->
+                fault("does not respond to the HTTPS proxy on " + port + " before its clients give up", logs(task));
+            case INVALID_RESPONSE ->
+                fault(
+                        "sends the HTTPS proxy no HTTP response on " + port + ", which may speak TLS",
+                        label(task, sockets),
+                        logs(task));
+            case TLS -> fault("expects TLS on " + port + ", where the HTTPS proxy sends plain HTTP", label(task, sockets));
+            case ERROR_STATUS ->
+                fault(
+                        "responds to all of the HTTPS proxy's requests on " + port + " with " + failure.getStatus(),
+                        logs(task));
+            case UNKNOWN, UNRECOGNIZED -> null;
+        };
+    }
+
+    private static Fault fault(String message, Hint... hints) {
+        return new Fault(STEP, message, List.of(hints));
+    }
+
+    private static Hint bind(int port) {
+        return new Hint("configure the application to listen on 0.0.0.0:" + port, "");
+    }
+
+    private static Hint logs(Task task) {
+        return new Hint("check its logs", "docker service logs " + ShellWords.quote(task.getId()));
+    }
+
+    private static Hint label(Task task, @Nullable TaskSockets sockets) {
+        List<Integer> others = Stream.ofNullable(sockets)
+                .flatMap(known -> known.reachable().stream())
+                .map(ListeningSocket::getPort)
+                .filter(port -> port != task.getSpec().getProxyPort())
+                .distinct()
+                .toList();
+        String key = SkepLabel.PROXY_PORT.key();
+        return new Hint(
+                "set the label " + key + " to the port on which the application serves plain HTTP",
+                others.size() != 1
+                        ? ""
+                        : "docker service update --label-add " + key + "=" + others.getFirst() + " "
+                                + ShellWords.quote(task.getServiceAnnotations().getName()));
+    }
+}

@@ -1,0 +1,226 @@
+package io.skep.control.explain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestCluster;
+import io.skep.control.cluster.GossipAnnouncements;
+import io.skep.control.explain.Explanation.Finding;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.Consensus.Member;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.wire.BackendFailure;
+import io.skep.wire.BrokenStep;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.CreateNetworkRequest;
+import io.skep.wire.Mount;
+import io.skep.wire.NetworkSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Reachability;
+import io.skep.wire.ReportSessions;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskStatus;
+import io.skep.wire.UnannouncedTasks;
+import io.skep.wire.VolumeJob;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** From the reports of a task's node, the proxies and the leader's gossip, to the findings. */
+class ProxyOutageTest {
+    private static final Duration STARTED = Duration.ofSeconds(45);
+
+    private final TestCluster cluster =
+            new TestCluster(1, ControlFixtures.node("oak").build(), ControlFixtures.node("elm").build());
+
+    ProxyOutageTest() {
+        NetworkSpec.Builder ingress = NetworkSpec.newBuilder().setIngress(true);
+        ingress.getAnnotationsBuilder().setName("ingress");
+        assertThat(cluster.rejection(Command.newBuilder()
+                        .setCreateNetwork(CreateNetworkRequest.newBuilder().setSpec(ingress))))
+                .isNull();
+        Cluster.Builder enabled =
+                Objects.requireNonNull(cluster.state().cluster()).toBuilder();
+        enabled.getProxyBuilder().setEnabled(true).setHttpPort(80).setHttpsPort(443);
+        cluster.change(transaction -> transaction.put(Kind.CLUSTER, enabled.build()));
+        Service.Builder service = ControlFixtures.service("web", 1);
+        service.getSpecBuilder().getAnnotationsBuilder().putLabels("io.skep.proxy.host", "web.example.org");
+        service.getSpecBuilder().getProxyBuilder().addHosts("web.example.org");
+        service.getSpecBuilder().getTaskBuilder().setProxyPort(80).getPlacementBuilder().addConstraints("node.id==oak");
+        cluster.create(service);
+        cluster.runUntilIdle();
+    }
+
+    private Task task() {
+        return cluster.running("web-id").getFirst();
+    }
+
+    private static Reachability.Builder listening(String address, int port) {
+        Reachability.Builder report = Reachability.newBuilder();
+        report.addListeningBuilder().setAddress(address).setPort(port);
+        return report;
+    }
+
+    private void report(Reachability.Builder report) {
+        TaskStatus.Builder status = task().getStatus().toBuilder().clearAppliedAt().clearAppliedBy();
+        status.getContainerBuilder().setReachability(report);
+        Command.Builder command = Command.newBuilder();
+        command.getReportTaskStatusBuilder()
+                .addNodesBuilder()
+                .setNodeId("oak")
+                .addUpdatesBuilder()
+                .setTaskId(task().getId())
+                .setStatus(status);
+        assertThat(cluster.rejection(command)).isNull();
+    }
+
+    private void proxySees(BackendFailure.Kind kind, boolean maybeStarting) {
+        cluster.node("elm", node -> node.getDescriptionBuilder()
+                .clearBackendFailures()
+                .addBackendFailuresBuilder()
+                .setServiceId("web-id")
+                .setKind(kind)
+                .setStatus(503)
+                .setMaybeStarting(maybeStarting));
+    }
+
+    private List<StatusFinding> findings() {
+        List<Member> members = List.of(new Member("oak", "oak:2377", true, true, true));
+        return new ClusterStatus(cluster.state(), cluster.state(), members, cluster.world.now())
+                .findings().stream()
+                        .filter(finding -> finding.subject().type().equals("service"))
+                        .toList();
+    }
+
+    private String onlyCause() {
+        assertThat(findings()).singleElement().extracting(StatusFinding::severity).isEqualTo(Severity.CRITICAL);
+        return String.join("\n", findings().getFirst().details());
+    }
+
+    private List<String> why() {
+        return new Explainer(cluster.state(), cluster.state(), cluster.world.now())
+                .explain(cluster.service("web-id")).findings().stream()
+                        .map(Finding::text)
+                        .toList();
+    }
+
+    @Test
+    void aWrongPortNeedsNoRequestAndNamesTheRightOne() {
+        report(listening("", 8080));
+        String cause = "refuses the HTTPS proxy, because nothing listens on port 80/tcp; it listens on 8080/tcp";
+        assertThat(findings()).isEmpty();
+        assertThat(why()).contains("may still be starting: it " + cause);
+
+        cluster.advance(STARTED);
+        proxySees(BackendFailure.Kind.REFUSED, false);
+        assertThat(onlyCause()).endsWith("but " + cause);
+        assertThat(findings().getFirst().hints())
+                .extracting(Hint::command)
+                .contains("docker service update --label-add io.skep.proxy.port=8080 web");
+        assertThat(why()).anyMatch(text -> text.startsWith("routed to port 80 for all clients, but requests fail"));
+        assertThat(new ProxyStatus(cluster.state(), cluster.state(), cluster.world.now()).failingBackends())
+                .hasSize(1);
+
+        report(listening("127.0.0.1", 80));
+        assertThat(onlyCause()).endsWith("port 80/tcp is open only on loopback; it listens on 127.0.0.1:80/tcp");
+    }
+
+    @Test
+    void aTaskThatListensOnNothingYetMayStartSlowly() {
+        report(Reachability.newBuilder());
+        proxySees(BackendFailure.Kind.REFUSED, false);
+        cluster.advance(Duration.ofMinutes(4));
+        assertThat(findings()).isEmpty();
+        cluster.advance(Duration.ofMinutes(2));
+        assertThat(onlyCause()).endsWith("nothing listens on port 80/tcp; it listens on no port");
+    }
+
+    @Test
+    void aFaultThatTheNodeSeesIsNamedOnce() {
+        report(listening("", 80));
+        cluster.advance(STARTED);
+        assertThat(findings()).isEmpty();
+
+        proxySees(BackendFailure.Kind.NO_RESPONSE, false);
+        assertThat(onlyCause()).contains("does not respond to the HTTPS proxy on port 80/tcp");
+        report(listening("", 80)
+                .addBroken(BrokenStep.newBuilder().setStep(BrokenStep.Step.PROCESS).setMessage("is paused")));
+        assertThat(onlyCause()).contains("is paused").doesNotContain("proxy");
+        report(Reachability.newBuilder());
+        assertThat(onlyCause()).contains("has closed port 80/tcp").doesNotContain("proxy");
+    }
+
+    @Test
+    void aTaskWithoutAReportIsJudgedByTheProxies() {
+        proxySees(BackendFailure.Kind.REFUSED, true);
+        cluster.advance(STARTED);
+        assertThat(findings()).isEmpty();
+        proxySees(BackendFailure.Kind.REFUSED, false);
+        assertThat(onlyCause()).endsWith("refuses the HTTPS proxy's connections to port 80/tcp");
+        proxySees(BackendFailure.Kind.ERROR_STATUS, false);
+        assertThat(onlyCause()).endsWith("responds to all of the HTTPS proxy's requests on port 80/tcp with 503");
+        proxySees(BackendFailure.Kind.TLS, false);
+        assertThat(onlyCause()).contains("expects TLS on port 80/tcp");
+
+        cluster.setNodeState("elm", NodeStatus.State.DOWN);
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void aBackupsPauseIsNoOutage() {
+        cluster.update("web-id", spec -> spec.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource("data")
+                .setTarget("/data"));
+        cluster.advance(STARTED);
+        cluster.advance(STARTED);
+        proxySees(BackendFailure.Kind.NO_RESPONSE, false);
+        assertThat(findings()).hasSize(1);
+
+        VolumeRecord.Builder volume = VolumeRecord.newBuilder().setName("data").setNodeId("oak");
+        volume.getJobBuilder().setPhase(VolumeJob.Phase.SUCCEEDED).setSince(ProtoTimes.timestamp(cluster.world.now()));
+        cluster.change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
+        assertThat(findings()).isEmpty();
+        cluster.advance(Duration.ofSeconds(61));
+        assertThat(findings()).hasSize(1);
+    }
+
+    /** Returns the number of writes. */
+    private int sampleGossip(GossipAnnouncements gossip, int times, boolean unannounced) {
+        int writes = 0;
+        for (int i = 0; i < times; i++) {
+            Map<String, UnannouncedTasks> changes = gossip.sample(cluster.state(), (_, _) -> unannounced);
+            writes += changes.size();
+            assertThat(cluster.rejection(Command.newBuilder()
+                            .setReportSessions(ReportSessions.newBuilder().putAllUnannounced(changes))))
+                    .isNull();
+        }
+        return writes;
+    }
+
+    @Test
+    void aDockerTaskThatGossipLacksIsUnreachable() {
+        GossipAnnouncements gossip = new GossipAnnouncements();
+        assertThat(sampleGossip(gossip, 8, true) + sampleGossip(gossip, 1, false)).isZero();
+        assertThat(sampleGossip(gossip, 20, true)).isOne();
+        assertThat(onlyCause()).contains("is not announced on network ingress");
+
+        GossipAnnouncements nextLeader = new GossipAnnouncements();
+        assertThat(sampleGossip(nextLeader, 3, true)).isZero();
+        assertThat(sampleGossip(nextLeader, 3, false)).isOne();
+        assertThat(findings()).isEmpty();
+
+        cluster.node("oak", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
+        assertThat(sampleGossip(nextLeader, 20, true)).isZero();
+    }
+}

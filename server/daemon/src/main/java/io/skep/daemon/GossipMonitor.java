@@ -90,8 +90,10 @@ final class GossipMonitor {
         if (!changes.isEmpty() || !unannounced.isEmpty()) {
             cluster.execute(Command.newBuilder()
                     .setRequestId(new RandomIds().nextId())
-                    .setReportSessions(
-                            ReportSessions.newBuilder().setManagerId(selfId).putAllMissingFromGossip(changes).putAllUnannounced(unannounced))
+                    .setReportSessions(ReportSessions.newBuilder()
+                            .setManagerId(selfId)
+                            .putAllMissingFromGossip(changes)
+                            .putAllUnannounced(unannounced))
                     .build());
         }
     }

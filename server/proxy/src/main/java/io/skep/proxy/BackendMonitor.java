@@ -70,7 +70,9 @@ final class BackendMonitor {
         listener = changed;
     }
 
-    /** Samples until the thread is interrupted. A change of tasks starts a sample early, which separates their counts. */
+    /**
+     * Samples until the thread is interrupted. A change of tasks starts a sample early, which separates their counts.
+     */
     void run() {
         Map<ProxyBackend, ProxyTargets> sampled = Map.of();
         Instant due = Instant.MIN;
@@ -123,8 +125,8 @@ final class BackendMonitor {
         Map<Integer, Map<String, Integer>> responses = api.table("responses");
         Map<Integer, BackendCounters> before = running == pid ? totals : Map.of();
         Map<Integer, BackendCounters> after = new HashMap<>();
-        requests.forEach(
-                (key, entry) -> after.put(key, BackendCounters.of(entry, responses.getOrDefault(key, Map.of()))));
+        requests.forEach((key, entry) ->
+                after.put(key, BackendCounters.of(entry, responses.getOrDefault(key, Map.of()))));
         totals = after;
         pid = running;
 
@@ -155,7 +157,8 @@ final class BackendMonitor {
                 .filter(each -> each.getValue().needsProbe())
                 .gather(Gatherers.mapConcurrent(
                         PROBES_AT_ONCE, each -> Map.entry(each.getValue(), probe(each.getKey(), httpsPort))))
-                .forEach(each -> each.getValue().ifPresent(result -> each.getKey().probed(result, now)));
+                .forEach(each ->
+                        each.getValue().ifPresent(result -> each.getKey().probed(result, now)));
     }
 
     private static Optional<BackendProbe.Result> probe(ProxyBackend backend, int httpsPort) {

@@ -38,7 +38,8 @@ class BackendHealthTest {
                 health.probed(port, now);
             }
             BackendFailure failure = health.failure(now);
-            String text = failure == null ? "none" : failure.getKind() + (failure.getMaybeStarting() ? " starting" : "");
+            String text =
+                    failure == null ? "none" : failure.getKind() + (failure.getMaybeStarting() ? " starting" : "");
             if (!text.equals(reported)) {
                 reported = text;
                 changes.add(text + " at " + seconds);

@@ -133,7 +133,8 @@ class BackendMonitorTest {
 
     private void request(Set<String> names) throws IOException {
         for (String name : names) {
-            List<String> command = new ArrayList<>(List.of("curl", "-sk", "--noproxy", "*", "https://" + name + ".home"));
+            List<String> command =
+                    new ArrayList<>(List.of("curl", "-sk", "--noproxy", "*", "https://" + name + ".home"));
             command.addAll(List.of("-m", name.equals("hung") ? "1" : "30", "--connect-to", "::127.0.0.1:" + https));
             try (InputStream out = new ProcessBuilder(command).start().getInputStream()) {
                 var _ = out.readAllBytes();
@@ -144,7 +145,8 @@ class BackendMonitorTest {
     private Map<String, String> failuresAt(int seconds) throws IOException {
         monitor.sample(Instant.ofEpochSecond(seconds));
         return monitor.failures().stream()
-                .collect(Collectors.toMap(each -> each.getServiceId(), each -> each.getKind() + " " + each.getStatus()));
+                .collect(
+                        Collectors.toMap(each -> each.getServiceId(), each -> each.getKind() + " " + each.getStatus()));
     }
 
     @Test

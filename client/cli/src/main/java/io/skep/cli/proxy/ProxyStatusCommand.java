@@ -56,6 +56,10 @@ final class ProxyStatusCommand implements Callable<Integer> {
         if (!status.strings("LANSubnets").isEmpty()) {
             out.println("LAN subnets: " + String.join(", ", status.strings("LANSubnets")));
         }
+        if (!status.strings("SourceSubnets").isEmpty()) {
+            out.println("Source:      " + String.join(", ", status.strings("SourceSubnets"))
+                    + " (for applications' trusted proxies)");
+        }
         out.println();
         printRoutes(out, status.list("Routes"));
         status.list("Findings").forEach(finding -> printFinding(out, finding));

@@ -74,7 +74,8 @@ public final class GossipAnnouncements {
             return List.of();
         }
         return state.tasksOfNode(node.getId()).stream()
-                .filter(task -> TaskStates.isServing(task) && !task.getServiceId().isEmpty())
+                .filter(task ->
+                        TaskStates.isServing(task) && !task.getServiceId().isEmpty())
                 .sorted(Comparator.comparing(Task::getId))
                 .flatMap(task -> task.getNetworksList().stream()
                         .filter(attachment -> isMissing(attachment, isUnannounced))

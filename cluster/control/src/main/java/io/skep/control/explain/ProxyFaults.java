@@ -107,7 +107,9 @@ final class ProxyFaults {
                 closed.stream().mapToInt(ClosedPort::getStartupSeconds).max().orElse(0));
         if (sockets != null && sockets.binding(port) == Binding.LOOPBACK) {
             return new Symptom(
-                    fault("refuses the HTTPS proxy, because port " + port + "/tcp is open only on loopback", bind(port)),
+                    fault(
+                            "refuses the HTTPS proxy, because port " + port + "/tcp is open only on loopback",
+                            bind(port)),
                     grace);
         }
         if (sockets != null && sockets.binding(port) == Binding.NONE) {
@@ -134,7 +136,8 @@ final class ProxyFaults {
             case NO_TASK -> fault("is unknown to the routing mesh, so the HTTPS proxy responds with 503", network);
             case REFUSED ->
                 fault("refuses the HTTPS proxy's connections to " + port, bind(number), label(task, sockets));
-            case NO_CONNECTION -> fault("lets the HTTPS proxy's connections to " + port + " time out", network, logs(task));
+            case NO_CONNECTION ->
+                fault("lets the HTTPS proxy's connections to " + port + " time out", network, logs(task));
             case NO_RESPONSE ->
                 fault("does not respond to the HTTPS proxy on " + port + " before its clients give up", logs(task));
             case INVALID_RESPONSE ->
@@ -142,7 +145,8 @@ final class ProxyFaults {
                         "sends the HTTPS proxy no HTTP response on " + port + ", which may speak TLS",
                         label(task, sockets),
                         logs(task));
-            case TLS -> fault("expects TLS on " + port + ", where the HTTPS proxy sends plain HTTP", label(task, sockets));
+            case TLS ->
+                fault("expects TLS on " + port + ", where the HTTPS proxy sends plain HTTP", label(task, sockets));
             case ERROR_STATUS ->
                 fault(
                         "responds to all of the HTTPS proxy's requests on " + port + " with " + failure.getStatus(),

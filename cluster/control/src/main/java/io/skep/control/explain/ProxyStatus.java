@@ -65,7 +65,8 @@ public final class ProxyStatus {
     /** Returns the routed services with unreachable tasks. {@code skep status} has them from {@link ClusterStatus}. */
     public List<StatusFinding> failingBackends() {
         List<StatusFinding> findings = new ArrayList<>();
-        for (String id : routes().stream().map(ProxyRoute::getServiceId).distinct().toList()) {
+        for (String id :
+                routes().stream().map(ProxyRoute::getServiceId).distinct().toList()) {
             Service service = state.services().get(id);
             List<TaskOutage> outages = service == null
                     ? List.of()

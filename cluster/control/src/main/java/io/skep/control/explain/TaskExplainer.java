@@ -99,7 +99,9 @@ final class TaskExplainer {
     /** Returns why clients cannot reach a running task of a service, or null. */
     @Nullable
     TaskOutage outage(Service service, Task task) {
-        return isRunning(task) && !TaskStates.isJob(service) ? TaskOutage.of(state, task, new ProxyFaults(state, service, now), now) : null;
+        return isRunning(task) && !TaskStates.isJob(service)
+                ? TaskOutage.of(state, task, new ProxyFaults(state, service, now), now)
+                : null;
     }
 
     /** Returns the task that was in the slot before this one, or null. */

@@ -13,7 +13,6 @@ import io.skep.wire.ClosedPort;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
 import io.skep.wire.PortConfig;
-import io.skep.wire.Reachability;
 import io.skep.wire.Task;
 import io.skep.wire.UnannouncedTasks;
 import java.time.Duration;
@@ -27,8 +26,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why clients cannot reach a running task, judged from the reports of its node and of the proxies. A port on which no task of the slot has ever
- * listened is no outage, because many services publish ports that they do not use.
+ * Why clients cannot reach a running task, judged from the reports of its node and of the proxies. A port on which no
+ * task of the slot has ever listened is no outage, because many services publish ports that they do not use.
  *
  * @param faults the first broken step comes first
  * @param partial whether only some of its ports are closed
@@ -61,9 +60,10 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         }
         // The proxy sees the effects of the other faults too.
         String proxyPort = "port " + task.getSpec().getProxyPort() + "/tcp";
-        Fault atProxy = cutOff || faults.stream().anyMatch(fault -> fault.message().contains(proxyPort))
-                ? null
-                : proxy.of(task);
+        Fault atProxy =
+                cutOff || faults.stream().anyMatch(fault -> fault.message().contains(proxyPort))
+                        ? null
+                        : proxy.of(task);
         if (atProxy != null) {
             faults.add(atProxy);
         }
@@ -74,8 +74,9 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         if (atProxy != null) {
             served.remove(task.getSpec().getProxyPort());
         }
-        boolean partial =
-                !cutOff && sockets != null && served.stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE);
+        boolean partial = !cutOff
+                && sockets != null
+                && served.stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE);
         return new TaskOutage(task, List.copyOf(faults), partial);
     }
 
@@ -86,11 +87,13 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
             return;
         }
         for (UnannouncedTasks.Entry entry : node.getStatus().getUnannounced().getEntriesList()) {
-            Network network = entry.getTaskId().equals(task.getId()) ? state.networks().get(entry.getNetworkId()) : null;
+            Network network =
+                    entry.getTaskId().equals(task.getId()) ? state.networks().get(entry.getNetworkId()) : null;
             if (network != null) {
                 faults.add(new Fault(
                         "name",
-                        "is not announced on network " + network.getSpec().getAnnotations().getName() + ", so "
+                        "is not announced on network "
+                                + network.getSpec().getAnnotations().getName() + ", so "
                                 + (network.getSpec().getIngress()
                                         ? "neither published ports nor the HTTPS proxy lead to it"
                                         : "its names and virtual IP do not lead to it"),

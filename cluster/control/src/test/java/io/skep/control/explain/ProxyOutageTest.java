@@ -38,8 +38,8 @@ import org.junit.jupiter.api.Test;
 class ProxyOutageTest {
     private static final Duration STARTED = Duration.ofSeconds(45);
 
-    private final TestCluster cluster =
-            new TestCluster(1, ControlFixtures.node("oak").build(), ControlFixtures.node("elm").build());
+    private final TestCluster cluster = new TestCluster(
+            1, ControlFixtures.node("oak").build(), ControlFixtures.node("elm").build());
 
     ProxyOutageTest() {
         NetworkSpec.Builder ingress = NetworkSpec.newBuilder().setIngress(true);
@@ -47,14 +47,17 @@ class ProxyOutageTest {
         assertThat(cluster.rejection(Command.newBuilder()
                         .setCreateNetwork(CreateNetworkRequest.newBuilder().setSpec(ingress))))
                 .isNull();
-        Cluster.Builder enabled =
-                Objects.requireNonNull(cluster.state().cluster()).toBuilder();
+        Cluster.Builder enabled = Objects.requireNonNull(cluster.state().cluster()).toBuilder();
         enabled.getProxyBuilder().setEnabled(true).setHttpPort(80).setHttpsPort(443);
         cluster.change(transaction -> transaction.put(Kind.CLUSTER, enabled.build()));
         Service.Builder service = ControlFixtures.service("web", 1);
         service.getSpecBuilder().getAnnotationsBuilder().putLabels("io.skep.proxy.host", "web.example.org");
         service.getSpecBuilder().getProxyBuilder().addHosts("web.example.org");
-        service.getSpecBuilder().getTaskBuilder().setProxyPort(80).getPlacementBuilder().addConstraints("node.id==oak");
+        service.getSpecBuilder()
+                .getTaskBuilder()
+                .setProxyPort(80)
+                .getPlacementBuilder()
+                .addConstraints("node.id==oak");
         cluster.create(service);
         cluster.runUntilIdle();
     }
@@ -70,7 +73,8 @@ class ProxyOutageTest {
     }
 
     private void report(Reachability.Builder report) {
-        TaskStatus.Builder status = task().getStatus().toBuilder().clearAppliedAt().clearAppliedBy();
+        TaskStatus.Builder status =
+                task().getStatus().toBuilder().clearAppliedAt().clearAppliedBy();
         status.getContainerBuilder().setReachability(report);
         Command.Builder command = Command.newBuilder();
         command.getReportTaskStatusBuilder()
@@ -83,13 +87,15 @@ class ProxyOutageTest {
     }
 
     private void proxySees(BackendFailure.Kind kind, boolean maybeStarting) {
-        cluster.node("elm", node -> node.getDescriptionBuilder()
-                .clearBackendFailures()
-                .addBackendFailuresBuilder()
-                .setServiceId("web-id")
-                .setKind(kind)
-                .setStatus(503)
-                .setMaybeStarting(maybeStarting));
+        cluster.node(
+                "elm",
+                node -> node.getDescriptionBuilder()
+                        .clearBackendFailures()
+                        .addBackendFailuresBuilder()
+                        .setServiceId("web-id")
+                        .setKind(kind)
+                        .setStatus(503)
+                        .setMaybeStarting(maybeStarting));
     }
 
     private List<StatusFinding> findings() {
@@ -101,7 +107,10 @@ class ProxyOutageTest {
     }
 
     private String onlyCause() {
-        assertThat(findings()).singleElement().extracting(StatusFinding::severity).isEqualTo(Severity.CRITICAL);
+        assertThat(findings())
+                .singleElement()
+                .extracting(StatusFinding::severity)
+                .isEqualTo(Severity.CRITICAL);
         return String.join("\n", findings().getFirst().details());
     }
 
@@ -152,7 +161,8 @@ class ProxyOutageTest {
         proxySees(BackendFailure.Kind.NO_RESPONSE, false);
         assertThat(onlyCause()).contains("does not respond to the HTTPS proxy on port 80/tcp");
         report(listening("", 80)
-                .addBroken(BrokenStep.newBuilder().setStep(BrokenStep.Step.PROCESS).setMessage("is paused")));
+                .addBroken(
+                        BrokenStep.newBuilder().setStep(BrokenStep.Step.PROCESS).setMessage("is paused")));
         assertThat(onlyCause()).contains("is paused").doesNotContain("proxy");
         report(Reachability.newBuilder());
         assertThat(onlyCause()).contains("has closed port 80/tcp").doesNotContain("proxy");
@@ -176,12 +186,14 @@ class ProxyOutageTest {
 
     @Test
     void aBackupsPauseIsNoOutage() {
-        cluster.update("web-id", spec -> spec.getTaskBuilder()
-                .getContainerBuilder()
-                .addMountsBuilder()
-                .setType(Mount.Type.VOLUME)
-                .setSource("data")
-                .setTarget("/data"));
+        cluster.update(
+                "web-id",
+                spec -> spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .addMountsBuilder()
+                        .setType(Mount.Type.VOLUME)
+                        .setSource("data")
+                        .setTarget("/data"));
         cluster.advance(STARTED);
         cluster.advance(STARTED);
         proxySees(BackendFailure.Kind.NO_RESPONSE, false);
@@ -211,7 +223,8 @@ class ProxyOutageTest {
     @Test
     void aDockerTaskThatGossipLacksIsUnreachable() {
         GossipAnnouncements gossip = new GossipAnnouncements();
-        assertThat(sampleGossip(gossip, 8, true) + sampleGossip(gossip, 1, false)).isZero();
+        assertThat(sampleGossip(gossip, 8, true) + sampleGossip(gossip, 1, false))
+                .isZero();
         assertThat(sampleGossip(gossip, 20, true)).isOne();
         assertThat(onlyCause()).contains("is not announced on network ingress");
 

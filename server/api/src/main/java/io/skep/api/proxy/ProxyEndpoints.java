@@ -99,8 +99,11 @@ public final class ProxyEndpoints {
                         && NodeCapabilities.runsProxy(node))
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();
-        List<StatusFinding> findings = Stream.concat(
-                        status.findings().stream(), nodes.stream().flatMap(ProxyEndpoints::conditions))
+        List<StatusFinding> findings = Stream.of(
+                        status.findings().stream(),
+                        status.failingBackends().stream(),
+                        nodes.stream().flatMap(ProxyEndpoints::conditions))
+                .flatMap(some -> some)
                 .map(finding -> finding.withHints(hint -> callerHints.apply(state, hint)))
                 .sorted(StatusFinding.ORDER)
                 .toList();
@@ -110,6 +113,7 @@ public final class ProxyEndpoints {
             out.number("HTTPSPort", settings.getHttpsPort());
             out.text("LANDomain", settings.getLanDomain());
             out.texts("LANSubnets", settings.getLanSubnetsList());
+            out.texts("SourceSubnets", status.sourceSubnets());
             out.text("Dashboard", settings.getDashboardHost());
             out.flag("DashboardPublic", settings.getDashboardPublic());
             out.texts("Nodes", nodes.stream().map(DisplayFormat::name).toList());

@@ -40,6 +40,7 @@ final class ClusterMetrics {
 
     private final Exposition out;
     private final MetricSources sources;
+    private final boolean catchingUp;
     private final ClusterState state;
     private final List<Member> members;
     private final Instant now;
@@ -49,6 +50,7 @@ final class ClusterMetrics {
     ClusterMetrics(Exposition out, MetricSources sources, ClusterAccess cluster, Instant now) {
         this.out = out;
         this.sources = sources;
+        this.catchingUp = cluster.isCatchingUp();
         this.state = cluster.localState();
         this.members = cluster.members();
         this.now = now;
@@ -56,6 +58,9 @@ final class ClusterMetrics {
 
     void write(TaskActivity tasks) {
         writeQuorum();
+        if (catchingUp) {
+            return;
+        }
         writeCounts();
         tasks.startDelays()
                 .write(

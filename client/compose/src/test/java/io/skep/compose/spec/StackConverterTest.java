@@ -240,6 +240,13 @@ class StackConverterTest {
     }
 
     @Test
+    void aLabelOfSkepOnTheContainerIsANote() throws ComposeException {
+        var _ = service("labels: {io.skep.network_mode: 'service:vpn', io.skep.name: wiki}");
+
+        assertThat(diagnostics.all()).singleElement().asString().contains("network_mode", "move it to deploy.labels");
+    }
+
+    @Test
     void anUnknownMountOptionIsANoteAsComposeIgnoresIt() throws ComposeException {
         JsonView mount = service("volumes: ['/etc/app:/app:roz']")
                 .list("TaskTemplate", "ContainerSpec", "Mounts")

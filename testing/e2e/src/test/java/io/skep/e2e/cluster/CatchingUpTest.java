@@ -45,7 +45,8 @@ class CatchingUpTest {
         assertThat(metrics()).contains("skep_quorum_available 0").doesNotContain("swarm_manager_services_total");
 
         second.restartWithoutWaiting();
-        String status = Await.untilMatches("the manager has caught up", LabSwarm.SOON, this::status, text -> !text.contains("catching up"));
+        String status = Await.untilMatches(
+                "the manager has caught up", LabSwarm.SOON, this::status, text -> !text.contains("catching up"));
         assertThat(status).contains("/2 ready", "Services   1/1 healthy");
         assertThat(metrics()).contains("swarm_manager_services_total 1");
     }

@@ -295,7 +295,7 @@ declare namespace Api {
     Deployed: boolean;
     Fingerprint: string;
     Changes: StackChange[];
-    Diagnostics: { Severity: 'note' | 'unsupported' | 'error'; Location: string; Key: string; Message: string }[];
+    Diagnostics: { Severity: 'note' | 'warning' | 'unsupported' | 'error'; Location: string; Key: string; Message: string }[];
   }
 
   interface WatchedService {

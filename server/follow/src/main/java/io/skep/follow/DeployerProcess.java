@@ -66,6 +66,13 @@ final class DeployerProcess {
                 case "deployed", "unchanged" -> {
                     return new Outcome(result("", false), false);
                 }
+                case "waiting" -> {
+                    return new Outcome(
+                            result(String.join("\n", message.strings("Messages")), false).toBuilder()
+                                    .setAwaitsOwner(true)
+                                    .build(),
+                            false);
+                }
                 default -> {
                     String cause = message.text("Message");
                     return new Outcome(

@@ -128,6 +128,7 @@ final class FollowSteps implements FollowScheduler.Steps {
                                 Map.entry("Checkout", files.toString()),
                                 Map.entry("Path", settings.getPath()),
                                 Map.entry("Safe", !settings.getNoSafe()),
+                                Map.entry("MayLeaveData", deployment.getCommit().equals(stack.getAcceptedCommit())),
                                 Map.entry("TimeoutSeconds", settings.getTimeoutSeconds()),
                                 Map.entry(
                                         "EnvFile",

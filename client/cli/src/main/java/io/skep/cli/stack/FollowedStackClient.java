@@ -67,6 +67,10 @@ record FollowedStackClient(ApiClient api, String name) {
             case "failed" ->
                 throw new IOException("failed to deploy commit " + abbreviate(stack.text("HeadCommit")) + ": " + error
                         + "; push a fix, or retry with: skep stack sync --force " + name);
+            case "waiting" ->
+                throw new IOException("commit " + abbreviate(stack.text("HeadCommit"))
+                        + " waits, because it would leave data behind:\n" + error
+                        + "\nTo deploy it without that data, run: skep stack sync --force " + name);
             case "unreachable" ->
                 throw new IOException("failed to read repository " + stack.text("URL") + ": " + error
                         + "; the cluster keeps trying, and skep stack follow changes the settings");

@@ -37,9 +37,7 @@ final class StackFindings {
     }
 
     private static String summary(List<Diagnostic> findings) {
-        long errors = findings.stream()
-                .filter(finding -> finding.severity() != Severity.NOTE)
-                .count();
+        long errors = findings.stream().filter(Diagnostic::isError).count();
         String keys = findings.stream()
                 .filter(finding -> finding.severity() == Severity.UNSUPPORTED)
                 .map(finding -> finding.key().replaceFirst("^services\\.", ""))

@@ -104,7 +104,8 @@ final class CommitBuilds {
                         stack.data(),
                         services,
                         stack.inactiveServices(),
-                        stack.shipments()),
+                        stack.shipments(),
+                        stack.local()),
                 images);
     }
 

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It prints lines of JSON without secrets: any number of {@code {"Log"}}, then {@code {"Result", "Message",
  * "Notified"}}. The result is {@code deployed}, {@code unchanged}, {@code failed}, or {@code retry} if the cluster was
- * unavailable or busy.
+ * unavailable or busy. The result {@code waiting} has {@code "Messages"} about the data that the commit would leave
+ * behind.
  */
 public final class CommitDeployer {
     private static final int TEXT_LENGTH_MAX = 2000;
@@ -67,6 +68,10 @@ public final class CommitDeployer {
                 boolean changed = new CommitDeployment(api, request, redactor, this::log).run();
                 finish(changed ? "deployed" : "unchanged", "", false);
             }
+        } catch (DataLeftException e) {
+            List<String> messages =
+                    String.valueOf(e.getMessage()).lines().map(this::printable).toList();
+            out.println(JsonText.compact(Map.of("Result", "waiting", "Messages", messages)));
         } catch (SafeUpdateFailedException e) {
             e.log().forEach(each -> log(e.failedService() + " | " + each));
             finish("failed", String.valueOf(e.getMessage()), true);

@@ -17,6 +17,7 @@ import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -24,6 +25,8 @@ import java.util.function.Consumer;
  * Validates, builds and deploys one commit. The stack changes only after all files have been read and all images built.
  */
 final class CommitDeployment {
+    private static final int MESSAGES_MAX = 10;
+
     private final StackApi api;
     private final CommitRequest request;
     private final SecretRedactor redactor;
@@ -52,6 +55,7 @@ final class CommitDeployment {
         } finally {
             diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));
         }
+        requireNoDataLeft(plan);
         boolean changed = plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
         if (request.safe()) {
             // A commit that leaves this stack alone must not fail because a service happens to be down.
@@ -60,6 +64,18 @@ final class CommitDeployment {
             new StackDeployer(api, log).deploy(plan, waiting(false));
         }
         return changed;
+    }
+
+    /** Nobody reads this log before the stack changes. Another stack's data is only a guess, and stays that stack's. */
+    private void requireNoDataLeft(StackPlan plan) throws DataLeftException {
+        List<String> messages = plan.leftData().stream()
+                .filter(left -> !left.ofOtherStack())
+                .map(StackPlan.LeftData::message)
+                .limit(MESSAGES_MAX)
+                .toList();
+        if (!messages.isEmpty() && !request.mayLeaveData()) {
+            throw new DataLeftException(String.join("\n", messages));
+        }
     }
 
     private StackDeployer.Waiting waiting(boolean detach) {

@@ -1,7 +1,6 @@
 package io.skep.compose.commit;
 
 import io.skep.common.JsonView;
-import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
@@ -92,33 +91,8 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
                         "the file stays encrypted, because other users can read configs; to decrypt it, make it a secret");
             }
         }
-        stack.services().forEach(service -> checkHostPaths(service, deployed, diagnostics));
         diagnostics.requireNoErrors();
         return stack;
-    }
-
-    /**
-     * {@code docker stack deploy} turns a relative source into a path on the nodes. A deployment from the same
-     * directory keeps that path, but one from a checkout would start the service without its data.
-     */
-    private static void checkHostPaths(StackModel.Service service, DeployedStack deployed, Diagnostics diagnostics) {
-        List<String> shipped = writableMounts(new JsonView(service.spec()))
-                .filter(mount -> mount.has("VolumeOptions", "Labels", SkepLabel.FILES.key()))
-                .map(mount -> mount.text("Target"))
-                .toList();
-        writableMounts(deployed.specs().getOrDefault(service.name(), JsonView.EMPTY))
-                .filter(mount -> mount.text("Type").equals("bind") && shipped.contains(mount.text("Target")))
-                .forEach(
-                        mount -> diagnostics.error(
-                                service.origin().get("volumes"),
-                                "service " + service.name() + " keeps " + mount.text("Target") + " in "
-                                        + mount.text("Source")
-                                        + " on its node, and a relative source would leave that data behind; use a named volume and"
-                                        + " skep volume import, or the absolute path and --no-safe, or add :ro if the commit has the files"));
-    }
-
-    private static Stream<JsonView> writableMounts(JsonView spec) {
-        return spec.list("TaskTemplate", "ContainerSpec", "Mounts").stream().filter(mount -> !mount.flag("ReadOnly"));
     }
 
     /** Returns the inputs of the stack's builds, by the name of their service. */

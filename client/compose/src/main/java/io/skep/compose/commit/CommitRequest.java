@@ -17,6 +17,7 @@ import java.util.Map;
  * @param id the same when a new leader repeats the deployment
  * @param checkout a directory with the commit's files
  * @param path the project's directory or Compose file in it
+ * @param mayLeaveData whether the owner has accepted that paths lose their data
  * @param timeout for the tasks to come up
  * @param envFile in Base64
  * @param logins the header {@code X-Registry-Auth} by registry host
@@ -29,6 +30,7 @@ record CommitRequest(
         Path checkout,
         String path,
         boolean safe,
+        boolean mayLeaveData,
 
         Duration timeout,
         String envFile,
@@ -45,6 +47,7 @@ record CommitRequest(
                 checkout(json.text("Checkout")),
                 json.text("Path"),
                 json.flag("Safe"),
+                json.flag("MayLeaveData"),
                 seconds == 0 ? StackDeployer.TIMEOUT_DEFAULT : Duration.ofSeconds(seconds),
                 json.text("EnvFile"),
                 json.texts("Logins"),

@@ -269,7 +269,7 @@ public final class StackDeployer {
 
     private void submit(List<ServiceStep> stage, StackPlan plan, StackWaiter waiter) throws IOException {
         for (ServiceStep step : stage) {
-            run(step.change(), () -> submit(step));
+            run(step.change(), () -> submit(step, plan));
             waiter.watch(step, plan.earlierTasks());
         }
     }
@@ -323,11 +323,13 @@ public final class StackDeployer {
         return SpecEdits.withIds(step.spec(), (kind, name) -> dataIds.getOrDefault(kind + " " + name, ""));
     }
 
-    private void submit(ServiceStep step) throws IOException {
+    private void submit(ServiceStep step, StackPlan plan) throws IOException {
         Map<String, Object> spec = spec(step);
         JsonView response = step.id().isEmpty()
                 ? api.send(ApiRequest.post("/services/create", spec).withRegistryAuth(step.registryAuth()))
                 : api.update("/services/" + step.id(), spec, step.registryAuth());
-        response.list("Warnings").forEach(warning -> progress.accept("WARNING: " + warning.text()));
+        response.strings("Warnings").stream()
+                .filter(warning -> plan.leftData().stream().noneMatch(shown -> warning.startsWith(shown.subject())))
+                .forEach(warning -> progress.accept("WARNING: " + warning));
     }
 }

@@ -19,7 +19,16 @@ public record StackPlan(
         List<DataStep> data,
         List<ServiceStep> services,
         Set<String> earlierTasks,
-        FileUploads uploads) {
+        FileUploads uploads,
+        List<LeftData> leftData) {
+    /**
+     * A warning about a path that would no longer have its data.
+     *
+     * @param subject how every message about this path begins
+     * @param ofOtherStack whether the data is that of a stack which may be this one under an earlier name
+     */
+    public record LeftData(String subject, String message, boolean ofOtherStack) {}
+
     record NetworkStep(StackModel.Network network, StackChange change) {}
 
     /**

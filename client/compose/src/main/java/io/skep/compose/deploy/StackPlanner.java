@@ -44,6 +44,7 @@ public final class StackPlanner {
     private final Diagnostics diagnostics;
     private final ImageResolver images;
     private final FileShipper files;
+    private final ImageVolumes imageVolumes;
 
     private record Candidate(
             StackModel.Service service, JsonView deployed, Map<String, Object> spec, String registryAuth) {}
@@ -54,6 +55,7 @@ public final class StackPlanner {
         this.options = options;
         this.diagnostics = diagnostics;
         this.images = new ImageResolver(api, options, diagnostics);
+        this.imageVolumes = new ImageVolumes(api, stack.name(), options, diagnostics);
         this.files = new FileShipper(api, stack, options.shipping(), diagnostics);
     }
 
@@ -67,7 +69,8 @@ public final class StackPlanner {
         }
         try {
             boolean upgraded = api.get("/skep/features").number("Level") >= DeployedStack.LEVEL;
-            return new DeployedStack(specs, upgraded, specs.isEmpty() ? Set.of() : pinnedByPolicy(api));
+            JsonView policy = api.get("/skep/volume-policy");
+            return new DeployedStack(specs, upgraded, pinnedByPolicy(policy), earlier(api, stack, policy));
         } catch (ApiStatusException e) {
             // Earlier releases lack the endpoint, and deny unknown ones to operators.
             if (e.status() != 501 && e.status() != 403) {
@@ -77,8 +80,29 @@ public final class StackPlanner {
         }
     }
 
-    private static Set<String> pinnedByPolicy(StackApi api) throws IOException {
-        JsonView policy = api.get("/skep/volume-policy");
+    private static DeployedStack.Earlier earlier(StackApi api, String stack, JsonView policy) throws IOException {
+        List<JsonView> mounts;
+        try {
+            mounts = api.get("/skep/data?stack=" + ApiRequest.encode(stack)).list("Mounts");
+        } catch (ApiStatusException e) {
+            if (e.status() != 501 && e.status() != 403) {
+                throw e;
+            }
+            mounts = List.of();
+        }
+        return new DeployedStack.Earlier(
+                policy.list("Volumes").stream()
+                        .filter(volume -> !volume.text("Node").isEmpty())
+                        .map(volume -> volume.text("Name"))
+                        .collect(Collectors.toSet()),
+                mounts.stream()
+                        .filter(mount -> mount.text("Type").equals("bind")
+                                && mount.text("Status").equals("current"))
+                        .map(mount -> mount.text("Source"))
+                        .collect(Collectors.toSet()));
+    }
+
+    private static Set<String> pinnedByPolicy(JsonView policy) {
         return policy.text("Policy").equals("pinned")
                 ? policy.list("Volumes").stream()
                         .map(volume -> volume.text("Name"))
@@ -121,7 +145,8 @@ public final class StackPlanner {
         }
         diagnostics.requireNoErrors();
 
-        List<JsonView> results = dryRun(removals, networks, data, candidates);
+        JsonView dryRun = dryRun(removals, networks, data, candidates);
+        List<JsonView> results = dryRun.list("Services");
         List<ServiceStep> services = new ArrayList<>();
         for (int i = 0; i < candidates.size(); i++) {
             Candidate candidate = candidates.get(i);
@@ -135,7 +160,14 @@ public final class StackPlanner {
                 .map(task -> task.text("ID"))
                 .collect(Collectors.toSet());
         return new StackPlan(
-                stack.name(), removals, networks, List.copyOf(data.values()), services, earlierTasks, files.uploads());
+                stack.name(),
+                removals,
+                networks,
+                List.copyOf(data.values()),
+                services,
+                earlierTasks,
+                files.uploads(),
+                DataWarnings.report(stack, dryRun, diagnostics));
     }
 
     private List<StackChange> removals(Set<String> deployed) {
@@ -191,6 +223,7 @@ public final class StackPlanner {
         if (wanted.list(TASK, "Placement", "Platforms").isEmpty()) {
             spec = SpecEdits.with(spec, image.platforms(), TASK, "Placement", "Platforms");
         }
+        spec = imageVolumes.addTo(spec, current, service.origin());
         return new Candidate(
                 service,
                 deployed,
@@ -198,8 +231,8 @@ public final class StackPlanner {
                 options.logins().headerFor(image.reference()));
     }
 
-    /** Returns one result for each service. */
-    private List<JsonView> dryRun(
+    /** Returns the response, which has one result for each service. */
+    private JsonView dryRun(
             List<StackChange> removals,
             List<NetworkStep> networks,
             Map<String, DataStep> data,
@@ -207,6 +240,7 @@ public final class StackPlanner {
             throws IOException {
         Map<String, Object> request = new HashMap<>();
         Map<String, ComposeNode> origins = new HashMap<>();
+        request.put("Paths", DataWarnings.paths(stack));
         request.put("RemoveServices", removals.stream().map(StackChange::name).toList());
         request.put(
                 "Networks",
@@ -248,7 +282,7 @@ public final class StackPlanner {
                     "the cluster rejects " + object + ": " + error.text("Message"));
         }
         diagnostics.requireNoErrors();
-        return response.list("Services");
+        return response;
     }
 
     private static DataStep step(Map<String, DataStep> data, DataKind kind, String name) {

@@ -12,7 +12,7 @@ public final class ComposeException extends IOException {
 
     ComposeException(List<Diagnostic> diagnostics) {
         super(diagnostics.stream()
-                .filter(diagnostic -> diagnostic.severity() != Diagnostic.Severity.NOTE)
+                .filter(Diagnostic::isError)
                 .map(Diagnostic::toString)
                 .collect(Collectors.joining("\n")));
         this.diagnostics = diagnostics;

@@ -105,12 +105,14 @@ public final class ComposeLoader {
                 }
             }
         }
-        return !name.isEmpty()
-                ? name
-                : files.absolute(".")
-                        .toLowerCase(Locale.ROOT)
-                        .replaceAll(".*[/\\\\]|[^a-z0-9_-]", "")
-                        .replaceAll("^[_-]+", "");
+        return !name.isEmpty() ? name : directoryName(files);
+    }
+
+    static String directoryName(ProjectFiles files) {
+        return files.absolute(".")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll(".*[/\\\\]|[^a-z0-9_-]", "")
+                .replaceAll("^[_-]+", "");
     }
 
     private static List<Mapping> documents(List<ComposeSource> sources) throws YamlException {

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,32 @@ public record ComposeProject(
         ProjectFiles files) {
     public Map<String, ComposeNode> services() {
         return root.get("services").members();
+    }
+
+    /** Returns whether the name is that of the directory or the files, so that it may have changed unintentionally. */
+    public boolean namesItself() {
+        return name.equals(ComposeLoader.directoryName(files))
+                || name.equals(root.get("name").text());
+    }
+
+    /** Returns a project in which each mount has the source that a function returns for it. */
+    public ComposeProject withMountSources(Function<ComposeNode, String> sources) {
+        Map<String, ComposeNode> services = services();
+        services.replaceAll((_, service) -> {
+            ComposeNode mounts = service.get("volumes");
+            List<ComposeNode> changed = mounts.items().stream()
+                    .map(mount -> mount.get("source").isSet()
+                            ? mount.with("source", mount.get("source").withValue(sources.apply(mount)))
+                            : mount)
+                    .toList();
+            return changed.isEmpty() ? service : service.with("volumes", mounts.withValue(changed));
+        });
+        return new ComposeProject(
+                name,
+                root.with("services", root.get("services").withValue(services)),
+                inactiveServices,
+                variables,
+                files);
     }
 
     /** Returns the project as plain values, with dollar signs escaped. */

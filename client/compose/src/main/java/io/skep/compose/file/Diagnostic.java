@@ -10,14 +10,20 @@ public record Diagnostic(Severity severity, String location, String key, String 
     public enum Severity {
         /** The stack can be deployed. */
         NOTE,
+        /** The stack can be deployed, but will lack some data. */
+        WARNING,
         /** The stack can be deployed if the key is ignored, which changes its behaviour. */
         UNSUPPORTED,
         ERROR
     }
 
+    public boolean isError() {
+        return severity == Severity.UNSUPPORTED || severity == Severity.ERROR;
+    }
+
     @Override
     public String toString() {
-        return location + ": " + (severity == Severity.NOTE ? "note: " : "error: ") + (key.isEmpty() ? "" : key + ": ")
-                + message;
+        return location + ": " + (isError() ? "error: " : severity == Severity.NOTE ? "note: " : "warning: ")
+                + (key.isEmpty() ? "" : key + ": ") + message;
     }
 }

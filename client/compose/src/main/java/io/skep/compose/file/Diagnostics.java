@@ -20,6 +20,10 @@ public final class Diagnostics {
         add(Severity.NOTE, node.position(), node.path(), message);
     }
 
+    public void warning(ComposeNode node, String message) {
+        add(Severity.WARNING, node.position(), node.path(), message);
+    }
+
     /** Reports a key that prevents the deployment unless it is ignored. */
     public void unsupported(ComposeNode node, String message) {
         add(Severity.UNSUPPORTED, node.position(), node.path(), message);
@@ -36,11 +40,11 @@ public final class Diagnostics {
         }
     }
 
-    /** Returns the notes and then the errors, each by file and line. */
+    /** Returns the notes, the warnings and then the errors, each by file and line. */
     public List<Diagnostic> all() {
         return found.entrySet().stream()
-                .sorted(Comparator.<Map.Entry<Diagnostic, YamlPosition>, Boolean>comparing(
-                                entry -> entry.getKey().severity() != Severity.NOTE)
+                .sorted(Comparator.<Map.Entry<Diagnostic, YamlPosition>, Integer>comparing(entry ->
+                                entry.getKey().isError() ? 2 : entry.getKey().severity() == Severity.WARNING ? 1 : 0)
                         .thenComparing(entry -> entry.getValue().file())
                         .thenComparingInt(entry -> entry.getValue().line()))
                 .map(Map.Entry::getKey)
@@ -48,7 +52,7 @@ public final class Diagnostics {
     }
 
     public void requireNoErrors() throws ComposeException {
-        if (found.size() > counts.getOrDefault(Severity.NOTE, 0)) {
+        if (found.keySet().stream().anyMatch(Diagnostic::isError)) {
             throw new ComposeException(all());
         }
     }

@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The files of this computer. */
 public final class LocalProjectFiles implements ProjectFiles {
@@ -91,6 +92,29 @@ public final class LocalProjectFiles implements ProjectFiles {
             String cause = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
             throw new IOException("failed to read " + describe(path) + ": " + cause, e);
         }
+    }
+
+    /** The project directory may be reached through a symbolic link, as {@code $PWD} often does. */
+    @Override
+    public @Nullable String inProject(String path) {
+        try {
+            Path file = Path.of(path).normalize();
+            // The root directory is no project: all paths would be inside it.
+            for (Path parent = file; parent != null && parent.getParent() != null; parent = parent.getParent()) {
+                if (Files.isDirectory(parent) && Files.isSameFile(parent, directory.toAbsolutePath())) {
+                    return ProjectPaths.resolve(".", parent.relativize(file).toString());
+                }
+            }
+            return null;
+        } catch (IOException | InvalidPathException e) {
+            return null;
+        }
+    }
+
+    @Override
+    public boolean hasLocalFiles(String path) {
+        Kind kind = kind(path);
+        return kind.isFile() || kind == Kind.DIRECTORY;
     }
 
     @Override

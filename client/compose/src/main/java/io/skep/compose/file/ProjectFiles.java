@@ -1,6 +1,7 @@
 package io.skep.compose.file;
 
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** The files that a Compose file may refer to. Paths are absolute, or relative to the project directory. */
 public interface ProjectFiles {
@@ -36,6 +37,16 @@ public interface ProjectFiles {
     /** Like {@link #read}, for Compose files, variables and secrets, which a followed repository may encrypt. */
     default byte[] readDecrypted(String path) throws IOException {
         return read(path);
+    }
+
+    /** Returns the relative form of an absolute path inside the project directory, or null. */
+    default @Nullable String inProject(String path) {
+        return null;
+    }
+
+    /** Returns whether an absolute path has files on the computer of the user who deploys. */
+    default boolean hasLocalFiles(String path) {
+        return false;
     }
 
     /** Returns the name of a file in messages. */

@@ -14,10 +14,22 @@ import java.util.stream.Stream;
  * restart a task or leave data behind.
  *
  * @param specs the specs of the stack's services, by name
+ * @param earlier the data that the stack has had
  * @param upgraded whether all managers have the feature {@link #LEVEL}
  * @param pinnedVolumes the volumes that are pinned under the volume policy {@code pinned}; empty under {@code docker}
  */
-public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes) {
+public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes, Earlier earlier) {
+    /**
+     * The data that the deployed specs may not show.
+     *
+     * @param volumes the pinned volumes that a node has
+     * @param hostPaths those that the stack's mounts have last used
+     */
+    public record Earlier(Set<String> volumes, Set<String> hostPaths) {}
+
+    public DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes) {
+        this(specs, upgraded, pinnedVolumes, new Earlier(Set.of(), Set.of()));
+    }
     /** A new stack in a cluster of this release. */
     public static final DeployedStack NONE = new DeployedStack(Map.of(), true, Set.of());
 
@@ -34,7 +46,8 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
                 stack.data(),
                 stack.services().stream().map(this::withoutNewMountLabels).toList(),
                 stack.inactiveServices(),
-                stack.shipments());
+                stack.shipments(),
+                stack.local());
     }
 
     private StackModel.Service withoutNewMountLabels(StackModel.Service service) {
@@ -64,6 +77,33 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
 
     List<JsonView> mounts(String service) {
         return task(service).list("ContainerSpec", "Mounts");
+    }
+
+    /** Returns whether a volume has the data of a relative path. */
+    boolean hasVolumeFor(String stack, String path) {
+        return RelativeSources.withParents(path).stream()
+                .anyMatch(parent -> earlier.volumes().contains(RelativeSources.objectName(stack, parent)));
+    }
+
+    /** Returns whether a service got its host paths from {@code skep stack deploy}, and not from Docker's. */
+    boolean locatesBinds(String service) {
+        return MountLabels.locatesBinds(
+                specs.getOrDefault(service, JsonView.EMPTY).texts("Labels"));
+    }
+
+    /** Returns the host paths that {@code skep stack deploy} has deployed. */
+    Stream<String> locatedPaths() {
+        return bindSources(
+                specs.keySet().stream().filter(this::locatesBinds).flatMap(service -> mounts(service).stream()));
+    }
+
+    /** Returns the host paths that the stack mounts, or has mounted last. */
+    Stream<String> hostPaths() {
+        return Stream.concat(bindSources(mounts()), earlier.hostPaths().stream());
+    }
+
+    private static Stream<String> bindSources(Stream<JsonView> mounts) {
+        return mounts.filter(mount -> mount.text("Type").equals("bind")).map(mount -> mount.text("Source"));
     }
 
     List<JsonView> configs(String service) {

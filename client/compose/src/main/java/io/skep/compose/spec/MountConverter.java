@@ -184,11 +184,12 @@ final class MountConverter {
                     .note(
                             source,
                             source.text() + " stays a path on the nodes, as it is deployed" + shipHint(source.text()));
-        } else if (ships() && path.startsWith(files.absolute(".") + "/")) {
-            scope.diagnostics()
-                    .note(
-                            source,
-                            "an absolute source is a path on the nodes; to ship the project's files, start it with ./");
+        } else if (ships() && AbsoluteSources.isCandidate(mount)) {
+            String relative = files.inProject(path);
+            if (relative != null && files.hasLocalFiles(path)) {
+                scope.diagnostics()
+                        .note(source, path + " stays a path on the nodes, as it was deployed" + shipHint(relative));
+            }
         }
         ComposeNode create = given.get("create_host_path");
         // Creating an empty directory for a relative source would hide that the project's files are missing.

@@ -121,8 +121,12 @@ final class ShippedMounts {
             return null;
         }
         JsonView deployed = deployedMount(key, mount);
+        // "docker stack deploy" mounts the project's path instead of the volume that has the data.
+        boolean hasLeftVolume = !scope.deployed().locatesBinds(scope.serviceName(key))
+                && scope.deployed().hasVolumeFor(scope.project().name(), path);
         if (deployed.text("Type").equals("bind")
-                && deployed.text("Source").equals(scope.project().files().absolute(path))) {
+                && deployed.text("Source").equals(scope.project().files().absolute(path))
+                && !hasLeftVolume) {
             return Form.HOST_PATH;
         }
         if (deployedConfigs.contains(name(path)) && fitsConfig(path)) {

@@ -29,8 +29,9 @@ public final class StackConverter {
      * @throws ComposeException with every key that prevents the deployment
      */
     public static StackModel convert(
-            ComposeProject project, BindOptions binds, DeployedStack deployed, Diagnostics diagnostics)
+            ComposeProject given, BindOptions binds, DeployedStack deployed, Diagnostics diagnostics)
             throws ComposeException {
+        ComposeProject project = AbsoluteSources.relativized(given, binds, deployed);
         KeyTreatments.report(project.root(), diagnostics);
         if (project.services().isEmpty()) {
             diagnostics.error(
@@ -63,7 +64,10 @@ public final class StackConverter {
                         ? new MountLabeler(services, mounts.creatablePaths(), deployed).labelled()
                         : services,
                 project.inactiveServices().stream().map(scope::serviceName).collect(Collectors.toSet()),
-                mounts.shipments());
+                mounts.shipments(),
+                new StackModel.Local(
+                        project.namesItself(),
+                        binds.mode() == RelativeBinds.SHIP ? AbsoluteSources.unshipped(project) : List.of()));
         diagnostics.requireNoErrors();
         return model;
     }

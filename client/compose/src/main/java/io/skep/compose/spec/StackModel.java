@@ -20,12 +20,21 @@ public record StackModel(
         List<Data> data,
         List<Service> services,
         Set<String> inactiveServices,
-        List<Shipment> shipments) {
+        List<Shipment> shipments,
+        Local local) {
     /** The label that assigns an object to a stack. */
     public static final String NAMESPACE = "com.docker.stack.namespace";
 
     /** The label with a service's image as the file names it. */
     public static final String IMAGE = "com.docker.stack.image";
+
+    /**
+     * What a stack has to do with the computer that deploys it.
+     *
+     * @param namesStack whether the stack has the name of its directory or files
+     * @param unshipped the absolute sources that have files there
+     */
+    public record Local(boolean namesStack, List<ComposeNode> unshipped) {}
 
     /** A network, with the body of the request that creates it. */
     public record Network(String name, ComposeNode origin, boolean external, Map<String, Object> spec) {}

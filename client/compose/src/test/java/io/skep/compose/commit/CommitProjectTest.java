@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.JsonView;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.DeployedStack;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -132,25 +130,6 @@ class CommitProjectTest {
             digests.add(digest(build, "linux/amd64"));
         }
         assertThat(digests).doesNotHaveDuplicates();
-    }
-
-    @Test
-    void doesNotReplaceADeployedHostPathWithAnEmptyVolume() throws IOException {
-        assertThatThrownBy(() -> replaceHostPath("./data:/data", false))
-                .hasMessageContaining("service shop_web keeps /data in /srv/shop/data");
-        replaceHostPath("./data:/data", true);
-        for (String mount : List.of("/srv/shop/data:/data", "../shared:/data:ro", "./data:/other")) {
-            replaceHostPath(mount, false);
-        }
-    }
-
-    private void replaceHostPath(String mount, boolean readOnly) throws IOException {
-        write("checkout/app/compose.yaml", "services: {web: {image: a, volumes: ['" + mount + "']}}");
-        Map<String, Object> bind =
-                Map.of("Type", "bind", "Source", "/srv/shop/data", "Target", "/data", "ReadOnly", readOnly);
-        JsonView spec = new JsonView(Map.of("TaskTemplate", Map.of("ContainerSpec", Map.of("Mounts", List.of(bind)))));
-        Diagnostics found = new Diagnostics();
-        var _ = load("app", "", found).convert(new DeployedStack(Map.of("shop_web", spec), true, Set.of()), found);
     }
 
     private String digest(String rest, String platform) throws IOException {

@@ -123,7 +123,7 @@ class SafeDeployerTest {
         FileUploads none = new FileUploads("app", List.of(), () -> now);
 
         deployer.deploy(
-                new StackPlan("app", List.of(), List.of(), List.of(), List.of(), Set.of(), none),
+                new StackPlan("app", List.of(), List.of(), List.of(), List.of(), Set.of(), none, List.of()),
                 "",
                 "",
                 waiting(true));

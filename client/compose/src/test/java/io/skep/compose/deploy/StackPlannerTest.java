@@ -15,6 +15,7 @@ import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
 import io.skep.yaml.YamlException;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,36 @@ class StackPlannerTest {
         StackPlan plan = plan("services: {web: {" + keys + "}}", false, resolve);
 
         assertThat(task(plan).text("ContainerSpec", "Image")).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            `` | `` | [/data]
+            `` | volumes: ["/srv:/data/"] | []
+            `` | deploy: {labels: {io.skep.backup.disposable: /data}} | []
+            `` | deploy: {mode: replicated-job} | []
+            {Image: "nginx:latest"} | `` | []
+            {Image: "nginx:latest", Mounts: [{Type: volume, Target: /old, VolumeOptions: {Labels: {com.docker.stack.namespace: app}}}]} | `` | [/old]
+            {Image: "nginx:1", Mounts: [{Type: volume, Target: /old, VolumeOptions: {Labels: {com.docker.stack.namespace: app}}}]} | image: redis | [/data]
+            """)
+    void keepsTheVolumesOfTheImageOfANewService(String container, String keys, String expected) throws Exception {
+        if (!container.isEmpty()) {
+            deployed("Replicated", "{ContainerSpec: " + container + "}", "completed");
+        }
+        daemon.respond("/skep/image-volumes/nginx:latest", "{Volumes: [/data]}");
+
+        daemon.respond("/skep/image-volumes/redis:latest", "{Volumes: [/data]}");
+
+        StackPlan plan = plan(
+                "services: {web: {" + (keys.startsWith("image") ? "" : "image: nginx, ") + keys + "}}",
+                false,
+                Resolve.NEVER);
+
+        List<String> kept = task(plan).list("ContainerSpec", "Mounts").stream()
+                .filter(mount -> mount.text("Source").isEmpty())
+                .map(mount -> mount.text("Target"))
+                .toList();
+        assertJson(new JsonView(kept), expected);
     }
 
     @ParameterizedTest

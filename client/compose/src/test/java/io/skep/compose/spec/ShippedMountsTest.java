@@ -5,11 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.JsonView;
+import io.skep.compose.file.ComposeInput;
+import io.skep.compose.file.ComposeLoader;
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.LocalProjectFiles;
 import io.skep.compose.file.TestProjects;
 import io.skep.http.JsonText;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -69,6 +78,58 @@ class ShippedMountsTest {
     void dataStaysInItsVolumeWhenTheFileChanges(String before, String after, String expected) throws IOException {
         assertThat(describe(convert(after, SHIP, deployed(before, RelativeBinds.SHIP))))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void returnsToItsVolumeOnlyFromDockersHostPath() throws IOException {
+        String services = "a: {volumes: [./data:/d]}";
+        Map<String, JsonView> ours = deployed("a: {volumes: [./data:/d, /srv:/srv]}", RelativeBinds.HOST)
+                .specs();
+        Map<String, JsonView> dockers = specs(convert(
+                services, new BindOptions(RelativeBinds.HOST, Set.of()), new DeployedStack(Map.of(), false, Set.of())));
+        DeployedStack.Earlier volume =
+                new DeployedStack.Earlier(Set.of(RelativeSources.objectName("app", "./data")), Set.of());
+
+        assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, true, Set.of(), volume))))
+                .isEqualTo("a /d rw WRITABLE ./data");
+        assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, true, Set.of()))))
+                .isEqualTo("a /d rw");
+        assertThat(describe(convert(services, SHIP, new DeployedStack(ours, true, Set.of(), volume))))
+                .isEqualTo("a /d rw");
+    }
+
+    @Test
+    void anAbsoluteSourceInsideTheProjectIsShippedUnlessItIsOnTheNodes(@TempDir Path home) throws IOException {
+        Path project = Files.createDirectories(home.resolve("app"));
+        Path link = Files.createSymbolicLink(home.resolve("link"), project);
+        Files.writeString(Files.createDirectories(home.resolve("Pictures")).resolve("cat"), "x");
+        String services = "a: {volumes: ['${PWD}/config:/c', '~/Pictures:/p', '~/absent:/a']}";
+        ComposeProject loaded = ComposeLoader.load(
+                new ComposeInput(
+                        "app",
+                        List.of(new ComposeSource("compose.yaml", yaml(services).getBytes(UTF_8))),
+                        new LocalProjectFiles(project),
+                        List.of(),
+                        Map.of("PWD", link.toString(), "HOME", home.toString()),
+                        Set.of(),
+                        Set.of()),
+                diagnostics);
+
+        StackModel fresh = StackConverter.convert(loaded, SHIP, DeployedStack.NONE, diagnostics);
+        assertThat(describe(fresh)).isEqualTo("a /c rw WRITABLE ./config; a /p rw; a /a rw");
+        assertThat(fresh.local().unshipped()).extracting(ComposeNode::text).containsExactly(home + "/Pictures");
+
+        Map<String, JsonView> onNodes = specs(StackConverter.convert(loaded, RelativeBinds.HOST, diagnostics));
+        DeployedStack deployed = new DeployedStack(onNodes, true, Set.of());
+        assertThat(specs(StackConverter.convert(loaded, SHIP, deployed, diagnostics)))
+                .isEqualTo(onNodes);
+        DeployedStack removed = new DeployedStack(
+                Map.of(), true, Set.of(), new DeployedStack.Earlier(Set.of(), Set.of(link + "/config")));
+        assertThat(specs(StackConverter.convert(loaded, SHIP, removed, diagnostics)))
+                .isEqualTo(onNodes);
+        BindOptions overwrite = new BindOptions(RelativeBinds.SHIP, Set.of("./config"));
+        assertThat(describe(StackConverter.convert(loaded, overwrite, deployed, diagnostics)))
+                .isEqualTo(describe(fresh));
     }
 
     @Test

@@ -67,6 +67,18 @@ public final class FollowFindings {
                                         "skep stack following " + stack.getId() + " --log"))
                         .withKey("failed")
                         .silent();
+            case WAITING ->
+                finding(
+                                Severity.WARNING,
+                                stack,
+                                "commit " + FollowedStacks.abbreviate(stack.getHead())
+                                        + " waits, because it would leave data behind",
+                                cause,
+                                new Hint(
+                                        "carry the data over, or deploy without it",
+                                        "skep stack sync --force " + stack.getId()))
+                        .withKey("data")
+                        .silent();
             default ->
                 finding(
                                 Severity.WARNING,

@@ -21,6 +21,8 @@ public record FollowStatus(Phase phase, String error) {
         DEPLOYED,
         FAILED,
         UNREACHABLE,
+        /** The commit would leave data behind, which the owner has not accepted. */
+        WAITING,
         /** The owner has lost the permission to deploy it. */
         SUSPENDED
     }
@@ -56,7 +58,7 @@ public record FollowStatus(Phase phase, String error) {
             return null;
         }
         return new FollowStatus(
-                Phase.FAILED,
+                FollowedStacks.waiting(stack) == null ? Phase.FAILED : Phase.WAITING,
                 stack.getDeploymentsList().stream()
                         .filter(deployment -> deployment.getCommit().equals(stack.getHead()))
                         .map(GitDeployment::getError)

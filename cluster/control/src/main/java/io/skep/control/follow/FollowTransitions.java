@@ -105,13 +105,35 @@ public final class FollowTransitions {
                 throw new CommandException(
                         Code.ALREADY_EXISTS, "stack " + name + " is being deployed; wait with skep stack sync " + name);
             }
-            next.clearHead()
-                    .clearFailedCommits()
-                    .addAllFailedCommits(stored.getFailedCommitsList().stream()
-                            .filter(commit -> !commit.equals(stored.getHead()))
-                            .toList());
+            if (FollowedStacks.waiting(stored) != null) {
+                next.setAcceptedCommit(stored.getHead());
+            }
+            forgetHead(next);
         }
         transaction.put(Kind.FOLLOWED_STACK, next.build());
+    }
+
+    /** Lets the next poll deploy the branch's commit, even if it is applied or has failed. */
+    private static void forgetHead(FollowedStack.Builder stack) {
+        List<String> failed = stack.getFailedCommitsList().stream()
+                .filter(commit -> !commit.equals(stack.getHead()))
+                .toList();
+        stack.clearHead().clearFailedCommits().addAllFailedCommits(failed);
+    }
+
+    /** Tries the commit that waits for the owner again, or the present one if it comes to wait. */
+    static void checkDataAgain(Transaction transaction, FollowedStack stored) {
+        FollowedStack.Builder next = stored.toBuilder();
+        if (FollowedStacks.due(stored) != null) {
+            next.setDataChanged(true);
+        } else {
+            retry(next);
+        }
+        transaction.put(Kind.FOLLOWED_STACK, next.build());
+    }
+
+    private static void retry(FollowedStack.Builder stack) {
+        forgetHead(stack.setPendingPolls(Math.min(stack.getPendingPolls() + 1, PENDING_POLLS_MAX)));
     }
 
     /**
@@ -185,9 +207,17 @@ public final class FollowTransitions {
     private void finished(FollowReport.Finished result) {
         String commit = latest().getCommit();
         latest().setLog(result.getLog());
+        boolean outdated = result.getAwaitsOwner() && stack.getDataChanged();
+        stack.clearDataChanged();
+        if (outdated) {
+            close(GitDeployment.State.CANCELLED, "a volume was renamed meanwhile");
+            retry(stack);
+            return;
+        }
         if (result.getError().isEmpty()) {
             close(GitDeployment.State.SUCCEEDED, "");
             stack.setAppliedCommit(commit)
+                    .clearAcceptedCommit()
                     .clearAppliedServices()
                     .putAllAppliedServices(StackDrift.fingerprints(transaction.state(), stack.getId()));
             return;
@@ -197,7 +227,16 @@ public final class FollowTransitions {
                 .limit(FAILED_COMMITS_MAX)
                 .toList();
         stack.clearFailedCommits().addAllFailedCommits(failed);
-        if (!result.getNotified()) {
+        if (result.getAwaitsOwner()) {
+            latest().setAwaitsOwner(true);
+            NotificationOutbox.post(
+                    transaction,
+                    now,
+                    stack.getId(),
+                    "commit " + FollowedStacks.abbreviate(commit) + " waits, because it would leave data behind",
+                    result.getError().lines().limit(CAUSE_LINES_MAX).toList(),
+                    "carry the data over, or deploy without it\nskep stack sync --force " + stack.getId());
+        } else if (!result.getNotified()) {
             NotificationOutbox.post(
                     transaction,
                     now,

@@ -38,6 +38,17 @@ public final class FollowedStacks {
         return deployment == null || deployment.getAwaitsPoll() ? null : deployment;
     }
 
+    /** Returns the deployment of the branch's commit if that waits for the owner, or null. */
+    public static @Nullable GitDeployment waiting(FollowedStack stack) {
+        return !stack.getFailedCommitsList().contains(stack.getHead())
+                ? null
+                : stack.getDeploymentsList().stream()
+                        .filter(deployment -> deployment.getCommit().equals(stack.getHead()))
+                        .findFirst()
+                        .filter(GitDeployment::getAwaitsOwner)
+                        .orElse(null);
+    }
+
     /** Returns the report for a poll, or null if there is nothing to store. One of head and error is empty. */
     public static @Nullable FollowReport polled(FollowedStack stack, String head, String error) {
         boolean requested = stack.getPendingPolls() > 0;

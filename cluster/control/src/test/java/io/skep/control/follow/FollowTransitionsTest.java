@@ -104,6 +104,47 @@ class FollowTransitionsTest {
     }
 
     @Test
+    void aCommitThatLeavesDataBehindWaitsAndIsAcceptedAlone() {
+        deploy("a", "");
+        poll("b");
+        leaveData();
+        assertThat(FollowStatus.of(state, stack()).phase()).isEqualTo(FollowStatus.Phase.WAITING);
+        assertThat(FollowFindings.of(state, state))
+                .extracting(StatusFinding::message)
+                .containsExactly("commit b waits, because it would leave data behind");
+        assertThat(state.notificationChannels().values())
+                .extracting(NotificationChannel::getOutboxCount)
+                .containsExactly(1);
+        assertThat(stack().getAcceptedCommit()).isEmpty();
+
+        execute(
+                OPERATOR,
+                UpdateFollowedStacks.newBuilder()
+                        .setSync(UpdateFollowedStacks.Sync.newBuilder().setForce(true)));
+        assertThat(stack().getAcceptedCommit()).isEqualTo("b");
+        deploy("b", "");
+        assertThat(stack().getAcceptedCommit()).isEmpty();
+    }
+
+    @Test
+    void aRenameDuringTheDeploymentMakesItLookAgain() {
+        poll("a");
+        put(Kind.FOLLOWED_STACK, stack().toBuilder().setDataChanged(true).build());
+        leaveData();
+
+        assertThat(FollowFindings.of(state, state)).isEmpty();
+        poll("a");
+        assertThat(FollowedStacks.due(stack())).isNotNull();
+    }
+
+    private void leaveData() {
+        report(FollowReport.newBuilder()
+                .setFinished(FollowReport.Finished.newBuilder()
+                        .setError("/data leaves volume old")
+                        .setAwaitsOwner(true)));
+    }
+
+    @Test
     void retriesAFetchWithoutClearingItsFinding() {
         poll("a");
         report(FollowReport.newBuilder().setFetchError("down"));

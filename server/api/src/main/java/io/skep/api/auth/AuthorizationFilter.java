@@ -105,7 +105,7 @@ public final class AuthorizationFilter implements Router.Interceptor {
                 Task task = ObjectLookup.find(visibleState(), Kind.TASK, call.path("id"));
                 yield AuthorizedStreams.wrap(request.endpoint().handle(call), () -> stillHasRole(task, Role.VIEWER));
             }
-            case "GET /distribution/{name...}/json" -> {
+            case "GET /distribution/{name...}/json", "GET /skep/image-volumes/{name...}" -> {
                 String reason = new ImagePolicy(cluster().read(), permissions).denial(call.path("name"));
                 if (reason != null) {
                     throw new ApiException(403, "access denied for " + permissions.callerName() + ": " + reason);

@@ -127,6 +127,7 @@ final class RoutePermissions {
                 // "docker stack deploy" resolves service images with these. Any node would pull them for an operator
                 // anyway.
                 "GET /distribution/{name...}/json",
+                "GET /skep/image-volumes/{name...}",
                 "POST /auth",
                 // The registry endpoints check repository ownership themselves.
                 "GET /skep/registry",

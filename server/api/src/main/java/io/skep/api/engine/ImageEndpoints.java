@@ -21,8 +21,10 @@ import io.skep.image.ImageDistribution;
 import io.skep.image.ImageFilter;
 import io.skep.image.ImageProgress;
 import io.skep.image.Images;
+import io.skep.image.RemoteImage;
 import io.skep.image.distribution.RegistryCredentials;
 import io.skep.image.oci.OciPlatform;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -62,6 +64,7 @@ public final class ImageEndpoints {
         router.add("POST", "/images/{name...}/tag", this::tag);
         router.add("DELETE", "/images/{name...}", this::remove);
         router.add("GET", "/distribution/{name...}/json", this::distribution);
+        router.add("GET", "/skep/image-volumes/{name...}", this::volumes);
         router.add("POST", "/auth", this::login);
         router.add("POST", "/commit", this::commit);
     }
@@ -257,6 +260,22 @@ public final class ImageEndpoints {
                     "Platforms",
                     distribution.platforms().stream().map(RecordJson::fields).toList());
         }));
+    }
+
+    /** A Skep extension: the paths that an image of this node, another node or a registry declares as volumes. */
+    private Reply volumes(Call call) throws InterruptedException {
+        String name = call.path("name");
+        List<String> paths;
+        if (call.flag("offline") || images().queries().has(name)) {
+            paths = images().queries().inspect(name, "", false).getConfig().getVolumesList();
+        } else {
+            try (RemoteImage image = images().distribution().open(name, auth(call), false)) {
+                paths = image.config().object("config").keys("Volumes");
+            } catch (IOException e) {
+                throw new ApiException(404, "failed to read image " + name + ": " + e.getMessage());
+            }
+        }
+        return Reply.json(JsonOut.object(out -> out.texts("Volumes", paths)));
     }
 
     private Reply load(Call call) throws InterruptedException {

@@ -72,7 +72,11 @@ final class FollowedStackJson {
         out.number("Number", deployment.getNumber());
         out.text("Commit", deployment.getCommit());
         out.text("Subject", deployment.getSubject());
-        out.text("State", deployment.getState().name().toLowerCase(Locale.ROOT));
+        out.text(
+                "State",
+                deployment.getAwaitsOwner()
+                        ? "waiting"
+                        : deployment.getState().name().toLowerCase(Locale.ROOT));
         out.time("StartedAt", deployment.getStartedAt());
         out.text("FinishedAt", deployment.hasFinishedAt() ? JsonOut.timeText(deployment.getFinishedAt()) : "");
         out.text("Error", deployment.getError());

@@ -1,0 +1,57 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.StackModel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Reports what a manager's dry run has found about the data of a stack. Managers of 0.3.0 find nothing. */
+final class DataWarnings {
+    private DataWarnings() {}
+
+    /** Returns the host paths that the dry run has to look for on the nodes. */
+    static List<String> paths(StackModel stack) {
+        return stack.local().unshipped().stream()
+                .map(source -> MountLabels.normalized(source.text()))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the data that the stack leaves behind. */
+    static List<StackPlan.LeftData> report(StackModel stack, JsonView dryRun, Diagnostics diagnostics) {
+        Set<String> onNodes =
+                dryRun.list("PathsWithFiles").stream().map(JsonView::text).collect(Collectors.toSet());
+        for (ComposeNode source : stack.local().unshipped()) {
+            if (!onNodes.contains(MountLabels.normalized(source.text()))) {
+                diagnostics.warning(
+                        source,
+                        source.text() + " has files on this computer, but it is outside the project, so they are not"
+                                + " shipped and the task gets that path of its node; copy the files to a node, or into"
+                                + " a volume with skep volume import, or ship them by a relative path");
+            }
+        }
+        Map<String, ComposeNode> origins = stack.services().stream()
+                .collect(Collectors.toMap(StackModel.Service::name, StackModel.Service::origin));
+        List<StackPlan.LeftData> left = new ArrayList<>();
+        for (JsonView change : dryRun.list("DataChanges")) {
+            boolean ofOtherStack = !change.text("FormerStack").equals(stack.name());
+            // Whoever names a second stack beside a running one wants two.
+            if (ofOtherStack
+                    && change.flag("FormerServiceRuns")
+                    && !stack.local().namesStack()) {
+                continue;
+            }
+            diagnostics.warning(
+                    origins.getOrDefault(change.text("Service"), stack.origin()).get("volumes"),
+                    change.text("Message"));
+            left.add(new StackPlan.LeftData(change.text("Subject"), change.text("Message"), ofOtherStack));
+        }
+        return left;
+    }
+}

@@ -1,0 +1,147 @@
+package io.skep.compose.deploy;
+
+import static io.skep.compose.deploy.SpecEdits.CONTAINER;
+import static io.skep.compose.deploy.SpecEdits.TASK;
+
+import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Gives a new service an anonymous volume for each {@code VOLUME} of its image, so that the data outlives a task as it
+ * does with Compose. A service that was deployed without them gets none, because that would restart it.
+ *
+ * <p>Unlike the anonymous volumes of a file, these have the stack's label, by which later deployments keep them.
+ */
+final class ImageVolumes {
+    private final StackApi api;
+    private final String stack;
+    private final DeployOptions options;
+    private final Diagnostics diagnostics;
+    private final Map<String, Optional<List<String>>> declared = new HashMap<>();
+
+    ImageVolumes(StackApi api, String stack, DeployOptions options, Diagnostics diagnostics) {
+        this.api = api;
+        this.stack = stack;
+        this.options = options;
+        this.diagnostics = diagnostics;
+    }
+
+    /**
+     * Returns a spec, which has its final image, with these volumes.
+     *
+     * @param deployed the service's spec in the cluster; empty for a new one
+     */
+    Map<String, Object> addTo(Map<String, Object> spec, JsonView deployed, ComposeNode origin) throws IOException {
+        JsonView wanted = new JsonView(spec);
+        Set<String> earlier = mounts(deployed).stream()
+                .filter(mount -> isAnonymous(mount) && labels(mount).equals(Map.of(StackModel.NAMESPACE, stack)))
+                .map(ImageVolumes::target)
+                .collect(Collectors.toSet());
+        boolean keeps = wanted.texts("Labels")
+                .getOrDefault(SkepLabel.VOLUMES.key(), MountLabels.KEEP)
+                .equals(MountLabels.KEEP);
+        // Compose, too, gives each run of a job new volumes.
+        if (!keeps || DeployedService.mode(wanted).endsWith("Job") || (deployed.has() && earlier.isEmpty())) {
+            return spec;
+        }
+        String image = wanted.text(TASK, CONTAINER, "Image");
+        Set<String> targets = new TreeSet<>(
+                image.equals(deployed.text(TASK, CONTAINER, "Image"))
+                        ? earlier
+                        : declaredBy(image, origin).orElse(List.copyOf(earlier)));
+        Stream.of(SkepLabel.BACKUP_DISPOSABLE, SkepLabel.BACKUP_MOUNTS)
+                .filter(label -> label == SkepLabel.BACKUP_DISPOSABLE || !deployed.has())
+                .flatMap(label -> MountLabels.entries(wanted.texts("Labels"), label.key()).stream())
+                .forEach(path -> targets.remove(MountLabels.normalized(path.strip())));
+        List<Object> mounts = new ArrayList<>();
+        for (JsonView mount : mounts(wanted)) {
+            // Listing a path that is kept already restarts nothing.
+            if (!(isAnonymous(mount)
+                    && !mount.has("VolumeOptions")
+                    && earlier.contains(target(mount))
+                    && targets.contains(target(mount)))) {
+                targets.remove(target(mount));
+                mounts.add(mount.fields());
+            }
+        }
+        for (String target : targets) {
+            mounts.add(Map.of(
+                    "Type",
+                    "volume",
+                    "Target",
+                    target,
+                    "VolumeOptions",
+                    Map.of("Labels", Map.of(StackModel.NAMESPACE, stack))));
+            if (!earlier.contains(target)) {
+                diagnostics.note(
+                        origin.get("image"),
+                        "the image's volume " + target + " is kept, which ties the task to its node; for scratch"
+                                + " space, list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key());
+            }
+        }
+        return targets.isEmpty()
+                ? spec
+                : SpecEdits.with(
+                        SpecEdits.with(spec, mounts, TASK, CONTAINER, "Mounts"),
+                        MountLabels.KEEP,
+                        "Labels",
+                        SkepLabel.VOLUMES.key());
+    }
+
+    /** Returns nothing if the manager cannot get the image, or is of a release that cannot tell. */
+    private Optional<List<String>> declaredBy(String image, ComposeNode origin) throws IOException {
+        Optional<List<String>> paths = declared.get(image);
+        if (paths == null) {
+            boolean offline = options.resolve() == DeployOptions.Resolve.NEVER
+                    || origin.get("pull_policy").text().equals("never");
+            try {
+                paths = Optional.of(api
+                        .send(ApiRequest.get("/skep/image-volumes/" + image + "?offline=" + offline)
+                                .withRegistryAuth(options.logins().headerFor(image)))
+                        .list("Volumes")
+                        .stream()
+                        .map(JsonView::text)
+                        .filter(path -> path.startsWith("/") && !path.contains("{{"))
+                        .map(MountLabels::normalized)
+                        .filter(path -> !path.equals("/"))
+                        .toList());
+            } catch (ApiStatusException e) {
+                paths = Optional.empty();
+            }
+            declared.put(image, paths);
+        }
+        return paths;
+    }
+
+    private static List<JsonView> mounts(JsonView spec) {
+        return spec.list(TASK, CONTAINER, "Mounts");
+    }
+
+    private static boolean isAnonymous(JsonView mount) {
+        return mount.text("Type").equals("volume") && mount.text("Source").isEmpty() && !mount.flag("ReadOnly");
+    }
+
+    private static Map<String, String> labels(JsonView mount) {
+        return mount.texts("VolumeOptions", "Labels");
+    }
+
+    private static String target(JsonView mount) {
+        return MountLabels.normalized(mount.text("Target"));
+    }
+}

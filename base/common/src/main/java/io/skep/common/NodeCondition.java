@@ -24,6 +24,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         DISK_FULL,
         DISK_PRESSURE,
         DISK_UNWRITABLE,
+        DOCKER_API,
         DUPLICATE_IDENTITY,
         GOSSIP,
         LOCAL_BACKUP,

@@ -74,13 +74,7 @@ final class ApiCertificateAuthority {
     }
 
     static ApiCertificateAuthority create(KeyType keyType, Duration validity, Instant now) throws CredentialException {
-        byte[] suffix = new byte[4];
-        new SecureRandom().nextBytes(suffix);
-        // A unique subject makes certificates of another directory's CA recognizable in the log.
-        X500Name subject = new X500NameBuilder(BCStyle.INSTANCE)
-                .addRDN(BCStyle.O, "skep")
-                .addRDN(BCStyle.CN, "skep API authority " + HexFormat.of().formatHex(suffix))
-                .build();
+        X500Name subject = uniqueSubject("skep API authority");
         KeyPair keyPair = keyType.generate();
         return new ApiCertificateAuthority(
                 selfSign(subject, keyPair.getPublic(), keyPair.getPrivate(), validity, now), keyPair.getPrivate());
@@ -102,18 +96,55 @@ final class ApiCertificateAuthority {
         return new ApiCertificateAuthority(selfSign(subject(), certificate.getPublicKey(), key, validity, now), key);
     }
 
+    /** Returns a new CA below this one. It expires with this one, and cannot sign further CAs. */
+    ApiCertificateAuthority intermediate(String name, Instant now) throws CredentialException {
+        if (certificate.getBasicConstraints() == 0) {
+            throw new CredentialException("the CA " + Certificates.name(certificate) + " cannot sign " + name
+                    + ", because it has pathlen:0; use a CA without that limit");
+        }
+        KeyPair keyPair = KeyType.of(certificate.getPublicKey()).generate();
+        Instant end = requireUnexpired(now);
+        return new ApiCertificateAuthority(
+                signAuthority(
+                        subject(), key, uniqueSubject(name), keyPair.getPublic(), new BasicConstraints(0), now, end),
+                keyPair.getPrivate());
+    }
+
+    /** A unique subject makes certificates of another directory's CA recognizable in the log. */
+    private static X500Name uniqueSubject(String name) {
+        byte[] suffix = new byte[4];
+        new SecureRandom().nextBytes(suffix);
+        return new X500NameBuilder(BCStyle.INSTANCE)
+                .addRDN(BCStyle.O, "skep")
+                .addRDN(BCStyle.CN, name + " " + HexFormat.of().formatHex(suffix))
+                .build();
+    }
+
     private static X509Certificate selfSign(
             X500Name subject, PublicKey publicKey, PrivateKey privateKey, Duration validity, Instant now)
             throws CredentialException {
+        return signAuthority(
+                subject, privateKey, subject, publicKey, new BasicConstraints(true), now, now.plus(validity));
+    }
+
+    private static X509Certificate signAuthority(
+            X500Name issuer,
+            PrivateKey privateKey,
+            X500Name subject,
+            PublicKey publicKey,
+            BasicConstraints constraints,
+            Instant now,
+            Instant end)
+            throws CredentialException {
         try {
             X509v3CertificateBuilder builder = new X509v3CertificateBuilder(
-                    subject,
+                    issuer,
                     Certificates.serial(new SecureRandom()),
                     Date.from(now.minus(BACKDATE)),
-                    Date.from(now.plus(validity)),
+                    Date.from(end),
                     subject,
                     SubjectPublicKeyInfo.getInstance(publicKey.getEncoded()));
-            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+            builder.addExtension(Extension.basicConstraints, true, constraints);
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             builder.addExtension(
                     Extension.subjectKeyIdentifier,
@@ -160,11 +191,7 @@ final class ApiCertificateAuthority {
             Duration validity,
             Instant now)
             throws CredentialException {
-        Instant end = certificate.getNotAfter().toInstant();
-        if (!end.isAfter(now)) {
-            throw new CredentialException(
-                    "the CA certificate expired on " + end + "; renew it first: skep certs renew ca");
-        }
+        Instant end = requireUnexpired(now);
         Instant notAfter = now.plus(validity).isAfter(end) ? end : now.plus(validity);
         int usage = publicKey instanceof RSAKey
                 ? KeyUsage.digitalSignature | KeyUsage.keyEncipherment
@@ -195,6 +222,16 @@ final class ApiCertificateAuthority {
         } catch (NoSuchAlgorithmException | CertIOException e) {
             throw new IllegalStateException("failed to create certificate", e);
         }
+    }
+
+    /** Returns when this CA expires. */
+    private Instant requireUnexpired(Instant now) throws CredentialException {
+        Instant end = certificate.getNotAfter().toInstant();
+        if (!end.isAfter(now)) {
+            throw new CredentialException(
+                    "the CA certificate expired on " + end + "; renew it first: skep certs renew ca");
+        }
+        return end;
     }
 
     static String commonName(X509Certificate certificate) {

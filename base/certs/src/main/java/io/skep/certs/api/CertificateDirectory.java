@@ -192,6 +192,26 @@ public final class CertificateDirectory {
      */
     public Path addClient(String name, List<String> groups, List<String> hosts, CertificateOptions options, Instant now)
             throws CredentialException, IOException {
+        return addClient(name, groups, false, hosts, options, now);
+    }
+
+    /**
+     * Issues a client certificate through an intermediate CA, which follows it in {@code cert.pem}. The key of that CA
+     * is discarded, so a daemon that trusts only the intermediate accepts no other client.
+     */
+    public Path addClientWithOwnIssuer(String name, List<String> hosts, CertificateOptions options, Instant now)
+            throws CredentialException, IOException {
+        return addClient(name, List.of(), true, hosts, options, now);
+    }
+
+    private Path addClient(
+            String name,
+            List<String> groups,
+            boolean ownIssuer,
+            List<String> hosts,
+            CertificateOptions options,
+            Instant now)
+            throws CredentialException, IOException {
         HostsFile.validateName(name);
         for (String group : groups) {
             HostsFile.validateName(group);
@@ -201,7 +221,7 @@ public final class CertificateDirectory {
         List<ClientBundle.Target> targets = targets(hosts, options.port());
         authority();
         Path staged = stage(target);
-        writeClient(staged, name, groups, targets, options, now);
+        writeClient(staged, name, groups, ownIssuer, targets, options, now);
         publish(staged, target);
         return target;
     }
@@ -240,6 +260,7 @@ public final class CertificateDirectory {
                     staged.resolve(CLIENT_OF_MACHINE),
                     machine.name(),
                     List.of(),
+                    false,
                     List.of(new ClientBundle.Target(
                             machine.name(), firstReachable(machine.addresses()), options.port())),
                     options,
@@ -421,18 +442,20 @@ public final class CertificateDirectory {
             Path target,
             String name,
             List<String> groups,
+            boolean ownIssuer,
             List<ClientBundle.Target> targets,
             CertificateOptions options,
             Instant now)
             throws CredentialException, IOException {
         KeyPair keyPair = newKey(options);
-        X509Certificate certificate =
-                authority().issueClient(name, groups, keyPair.getPublic(), options.validity(), now);
+        ApiCertificateAuthority issuer =
+                ownIssuer ? authority().intermediate("skep owner authority", now) : authority();
+        X509Certificate certificate = issuer.issueClient(name, groups, keyPair.getPublic(), options.validity(), now);
         ClientBundle.write(
                 target,
                 targets,
                 authority().certificatePem(),
-                Certificates.encode(List.of(certificate)),
+                Certificates.encode(ownIssuer ? List.of(certificate, issuer.certificate()) : List.of(certificate)),
                 ByteString.copyFromUtf8(PrivateKeys.encode(keyPair.getPrivate())));
     }
 

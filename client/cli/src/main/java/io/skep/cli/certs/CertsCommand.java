@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -67,9 +68,8 @@ public final class CertsCommand implements Runnable {
         @Option(
                 names = "--dir",
                 paramLabel = "DIR",
-                defaultValue = "skep-certs",
                 description = "Directory of the CA and its certificates (default: ./skep-certs)")
-        private Path directory = Path.of("skep-certs");
+        private @Nullable Path directory;
 
         @Option(
                 names = "--passphrase-file",
@@ -78,8 +78,16 @@ public final class CertsCommand implements Runnable {
                         + PASSPHRASE_VARIABLE + ", or prompt)")
         private @Nullable Path passphraseFile;
 
-        CertificateDirectory open(CommandContext terminal) throws CredentialException {
-            return CertificateDirectory.open(directory, keyFile -> {
+        CaLocation locate(CommandContext terminal) throws IOException {
+            return directory == null ? CaLocation.find(terminal, CaLocation.LOCAL) : new CaLocation(directory, "");
+        }
+
+        CertificateDirectory open(CommandContext terminal) throws CredentialException, IOException {
+            return open(terminal, locate(terminal));
+        }
+
+        CertificateDirectory open(CommandContext terminal, CaLocation location) throws CredentialException {
+            return CertificateDirectory.open(location.directory(), keyFile -> {
                 char[] given = configuredPassphrase(terminal);
                 return given != null ? given : terminal.secrets().prompt("Passphrase for " + keyFile);
             });
@@ -202,13 +210,14 @@ public final class CertsCommand implements Runnable {
             if (passphrase == null && askPassphrase) {
                 passphrase = askTwice();
             }
+            Path directory = Objects.requireNonNullElse(place.directory, CaLocation.LOCAL);
             CertificateDirectory.create(
-                    place.directory,
+                    directory,
                     rsa,
                     IssueOptions.validity(days),
                     passphrase,
                     terminal.clock().instant());
-            terminal.out().println("Created the CA in " + place.directory + ":");
+            terminal.out().println("Created the CA in " + directory + ":");
             terminal.out().println("  ca.pem      CA certificate (public)");
             terminal.out()
                     .println("  ca-key.pem  CA key: keep it secret, it grants full control of every host; "
@@ -313,11 +322,12 @@ public final class CertsCommand implements Runnable {
 
         @Override
         public Integer call() throws CredentialException, IOException {
-            Path made = place.open(terminal)
+            CaLocation location = place.locate(terminal);
+            Path made = place.open(terminal, location)
                     .addClient(
                             name,
                             groups,
-                            hosts,
+                            hosts.isEmpty() ? location.defaultHosts(terminal) : hosts,
                             making.options(),
                             terminal.clock().instant());
             terminal.out().println("Created " + made + "; to use it, run one of:");

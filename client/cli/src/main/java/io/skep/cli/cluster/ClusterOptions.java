@@ -63,18 +63,11 @@ final class ClusterOptions {
     }
 
     static ClusterDirectory directory(CommandContext terminal, String cluster) {
-        return new ClusterDirectory(
-                home(terminal).resolve(".skep").resolve("clusters").resolve(cluster));
+        return KnownClusters.of(terminal).directory(cluster);
     }
 
     static DockerContexts contexts(CommandContext terminal, String cluster) {
         return new DockerContexts(
                 DockerConfigDirectory.of(terminal.environment()).path(), cluster);
-    }
-
-    private static Path home(CommandContext terminal) {
-        String home = terminal.environment()
-                .getOrDefault("USERPROFILE", terminal.environment().getOrDefault("HOME", ""));
-        return Path.of(home.isEmpty() ? System.getProperty("user.home") : home);
     }
 }

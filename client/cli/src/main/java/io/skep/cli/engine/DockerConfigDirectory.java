@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,50 @@ public record DockerConfigDirectory(Path path) {
         }
         contexts.sort(Comparator.comparing(DaemonEndpoint::context));
         return contexts;
+    }
+
+    /** Returns whether {@code skep cluster apply} wrote an endpoint, or a context that has the same CA. */
+    boolean isOfAppliedCluster(DaemonEndpoint endpoint) throws IOException {
+        if (!endpoint.cluster().isEmpty()) {
+            return true;
+        }
+        Path ca = caFile(endpoint);
+        for (DaemonEndpoint other : contexts()) {
+            Path otherCa = caFile(other);
+            if (other.isWholeCluster() && ca != null && otherCa != null && Files.mismatch(ca, otherCa) < 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static @Nullable Path caFile(DaemonEndpoint endpoint) {
+        DaemonTls tls = endpoint.tls();
+        Path file = tls == null ? null : tls.directory().resolve("ca.pem");
+        return file != null && Files.isReadable(file) ? file : null;
+    }
+
+    /** Returns the cluster of {@code skep cluster apply} whose context is selected, or an empty string. */
+    public String selectedCluster(Map<String, String> environment) throws IOException {
+        String variable = environment.getOrDefault("DOCKER_CONTEXT", "");
+        String name = variable.isEmpty() ? currentContext() : variable;
+        return contexts().stream()
+                .filter(context -> context.context().equals(name))
+                .map(DaemonEndpoint::cluster)
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Returns the address at which a cluster's context reaches a manager over TCP, if it does. */
+    public Optional<String> managerAddress(String cluster) throws IOException {
+        for (DaemonEndpoint context : contexts()) {
+            if (context.isWholeCluster()
+                    && context.cluster().equals(cluster)
+                    && DaemonAddress.parse(context.host()) instanceof DaemonAddress.Tcp tcp) {
+                return Optional.of(tcp.host());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns an endpoint, followed by one for each other manager if it stands for a whole cluster. */

@@ -8,16 +8,18 @@ import io.skep.certs.api.CertificateDirectory.Kind;
 import io.skep.certs.api.CertificateOptions;
 import io.skep.certs.api.HostAddress;
 import io.skep.certs.x509.Certificates;
+import io.skep.certs.x509.ChainVerifier;
 import io.skep.common.Digests;
 import io.skep.provision.host.DaemonFiles;
 import io.skep.provision.plan.DaemonSettings;
 import io.skep.provision.plan.HostPlan;
+import io.skep.provision.plan.LocalState.ClientTrust;
 import io.skep.provision.plan.LocalState.ServerCertificate;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.PublicKey;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -29,10 +31,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A cluster's API certificates, in a directory that {@code skep certs} can use too. The CA's key stays there. */
+/**
+ * A cluster's API certificates, in a directory that {@code skep certs} can use too. The CA's key stays there.
+ *
+ * <p>Docker gives every client that it trusts full control, and knows no revocation. So Docker hosts do not trust the
+ * CA, but only an intermediate that has signed nothing but the owner's certificate.
+ */
 public final class ClusterCertificates {
+    /** The user in the owner's certificate. */
+    public static final String OWNER = "cluster-admin";
+
     private static final Duration RENEW_WITHIN = Duration.ofDays(90);
-    private static final String CLIENT = "cluster-admin";
+
     private static final CertificateOptions OPTIONS = new CertificateOptions(
             false, CertificateOptions.DEFAULT_VALIDITY, DaemonSettings.API_PORT, "/etc/skep/certs", true);
 
@@ -63,31 +73,63 @@ public final class ClusterCertificates {
     }
 
     private boolean isDue(Entry entry) {
-        return (renewAll && entry.kind() != Kind.AUTHORITY)
-                || entry.notAfter().isBefore(clock.instant().plus(RENEW_WITHIN));
+        return (renewAll && entry.kind() != Kind.AUTHORITY) || expiresSoon(entry.notAfter());
     }
 
-    /** Returns whether a PEM text contains the CA. Compares public keys, which do not change on renewal. */
-    boolean isOwnCa(String pem) {
+    private boolean expiresSoon(Instant notAfter) {
+        return notAfter.isBefore(clock.instant().plus(RENEW_WITHIN));
+    }
+
+    /** Classifies a daemon's {@code tlscacert}. Compares the CA's public key, which does not change on renewal. */
+    ClientTrust trustOf(String pem) {
         try {
-            PublicKey own = Certificates.parse(ByteString.copyFromUtf8(read(directory, "ca.pem")), "ca.pem")
-                    .getFirst()
-                    .getPublicKey();
-            return Certificates.parse(ByteString.copyFromUtf8(pem), "tlscacert").stream()
-                    .anyMatch(ca -> ca.getPublicKey().equals(own));
-        } catch (IOException | CredentialException e) {
-            return false;
+            X509Certificate own = parse(read(directory, "ca.pem"), "ca.pem").getFirst();
+            List<X509Certificate> trusted = parse(pem, "tlscacert");
+            if (trusted.stream().anyMatch(ca -> ca.getPublicKey().equals(own.getPublicKey()))) {
+                return ClientTrust.CLUSTER_CA;
+            }
+            return trusted.stream().anyMatch(ca -> ChainVerifier.isSignedBy(ca, own))
+                    ? ClientTrust.OWNER
+                    : ClientTrust.FOREIGN;
+        } catch (IOException e) {
+            return ClientTrust.FOREIGN;
         }
     }
 
-    /** Returns the server certificates that need no renewal. */
-    Map<String, ServerCertificate> current() throws IOException {
+    private static List<X509Certificate> parse(String pem, String what) throws IOException {
+        try {
+            return Certificates.parse(ByteString.copyFromUtf8(pem), what);
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Returns the owner's certificate, followed by its own issuer if it has one; empty if it needs renewal. */
+    List<X509Certificate> ownerChain() throws IOException {
+        Path file = client().resolve("cert.pem");
+        if (renewAll || !exists() || Files.notExists(file)) {
+            return List.of();
+        }
+        List<X509Certificate> chain = parse(Files.readString(file), file.toString());
+        return expiresSoon(chain.getFirst().getNotAfter().toInstant()) ? List.of() : chain;
+    }
+
+    /** Returns the CA that a daemon should trust; empty for Docker until the owner's certificate has its own issuer. */
+    private String clientCa(Path machine, boolean docker) throws IOException {
+        return docker
+                ? Certificates.encode(ownerChain().stream().skip(1).toList()).toStringUtf8()
+                : read(machine, "ca.pem");
+    }
+
+    /** Returns the server certificates that need no renewal. {@code dockerHosts} has safe names. */
+    Map<String, ServerCertificate> current(Set<String> dockerHosts) throws IOException {
         Map<String, ServerCertificate> current = new HashMap<>();
         for (Entry entry : entries()) {
             if (entry.kind() == Kind.SERVER && !isDue(entry)) {
                 Path machine = machine(entry.name());
-                String files =
-                        read(machine, "ca.pem") + read(machine, "server-cert.pem") + read(machine, "server-key.pem");
+                String files = clientCa(machine, dockerHosts.contains(entry.name()))
+                        + read(machine, "server-cert.pem")
+                        + read(machine, "server-key.pem");
                 String digest =
                         HexFormat.of().formatHex(Digests.sha256().digest(files.getBytes(StandardCharsets.UTF_8)));
                 current.put(entry.name(), new ServerCertificate(Set.copyOf(entry.addresses()), digest));
@@ -96,15 +138,9 @@ public final class ClusterCertificates {
         return current;
     }
 
-    /** Returns whether the administrator's client certificate exists and needs no renewal. */
-    boolean hasClient() throws IOException {
-        return entries().stream()
-                .anyMatch(entry -> entry.kind() == Kind.CLIENT && entry.name().equals(CLIENT) && !isDue(entry));
-    }
-
     /** Returns the directory of the administrator's client certificate, with Docker's file names. */
     Path client() {
-        return directory.resolve("clients").resolve(CLIENT);
+        return directory.resolve("clients").resolve(OWNER);
     }
 
     /** Creates or renews the CA, the client certificate and the server certificates, as needed. */
@@ -123,7 +159,7 @@ public final class ClusterCertificates {
             if (isDue(entries.getFirst())) {
                 authority.renew(List.of(CertificateDirectory.CA_NAME), Duration.ZERO, false, null, now);
             }
-            Map<String, ServerCertificate> current = current();
+            Map<String, ServerCertificate> current = current(Set.of());
             for (HostPlan host : hosts) {
                 String name = host.facts().machine().safeName();
                 ServerCertificate certificate = current.get(name);
@@ -131,8 +167,11 @@ public final class ClusterCertificates {
                     authority.addServer(name, addresses(host, entries), OPTIONS, now);
                 }
             }
-            if (!hasClient() && !hosts.isEmpty()) {
-                authority.addClient(CLIENT, List.of(hosts.getFirst().address()), OPTIONS, now);
+            if (hosts.stream().anyMatch(host -> !host.host().runsSkep())
+                    && ownerChain().size() < 2) {
+                authority.addClientWithOwnIssuer(OWNER, List.of(hosts.getFirst().address()), OPTIONS, now);
+            } else if (ownerChain().isEmpty() && !hosts.isEmpty()) {
+                authority.addClient(OWNER, List.of(hosts.getFirst().address()), OPTIONS, now);
             }
             renewAll = false;
         } catch (CredentialException e) {
@@ -162,7 +201,7 @@ public final class ClusterCertificates {
         return new DaemonFiles(
                 host.settings().values(),
                 host.settings().managed(),
-                read(machine, "ca.pem"),
+                clientCa(machine, !host.host().runsSkep()),
                 read(machine, "server-cert.pem"),
                 read(machine, "server-key.pem"));
     }

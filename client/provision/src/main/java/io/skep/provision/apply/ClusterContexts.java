@@ -1,5 +1,6 @@
 package io.skep.provision.apply;
 
+import io.skep.http.ApiStatusException;
 import io.skep.provision.host.LinuxHost;
 import io.skep.provision.host.SocketAccess;
 import io.skep.provision.inventory.InventoryHost;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Chooses TLS or ssh for each host's docker contexts, writes them and tests them. A context uses ssh if the host is
@@ -34,6 +36,9 @@ final class ClusterContexts {
     private final Set<InventoryHost> examined = ConcurrentHashMap.newKeySet();
 
     private final Map<InventoryHost, SocketAccess> overSsh = new ConcurrentHashMap<>();
+
+    /** The daemons' messages, by the name of the host. Such a host is reachable, so its context keeps TLS. */
+    private final Map<String, String> denials = new ConcurrentSkipListMap<>();
 
     ClusterContexts(
             String cluster, ClusterHosts hosts, DockerContexts store, Path certificates, ProvisionProgress progress) {
@@ -130,9 +135,13 @@ final class ClusterContexts {
     private boolean responds(String endpoint) {
         try {
             return ContextProbe.info(endpoint, certificates).has("Swarm");
-        } catch (IOException _) {
-            return false;
+        } catch (IOException e) {
+            return isDenial(e);
         }
+    }
+
+    private static boolean isDenial(IOException failure) {
+        return failure instanceof ApiStatusException response && response.status() == 403;
     }
 
     private boolean needsSsh(HostPlan host) throws IOException {
@@ -146,6 +155,7 @@ final class ClusterContexts {
 
     /** Writes the contexts, and warns of those of the running hosts that fail. Returns one that reaches a manager. */
     Optional<String> apply(ClusterPlan plan, List<HostPlan> running) throws IOException {
+        denials.clear();
         if (plan.steps().containsKey(ClusterStep.CONTEXTS)) {
             for (Map.Entry<String, String> context : plan.contexts().entrySet()) {
                 store.write(context.getKey(), context.getValue(), certificates);
@@ -175,6 +185,16 @@ final class ClusterContexts {
                 .filter(host -> host.host().isManager() && !failures.containsKey(host))
                 .flatMap(host -> namesOf(plan, plannedEndpoint(host)).stream())
                 .min(String::compareTo);
+    }
+
+    /** Fails if a daemon denied access to a context during the last {@link #apply}. */
+    void requireNoDenial() throws IOException {
+        if (!denials.isEmpty()) {
+            throw new IOException("the cluster is running, but its docker contexts are denied on "
+                    + String.join(", ", denials.keySet()) + ": "
+                    + denials.values().iterator().next()
+                    + "; if their certificate is revoked, " + OwnerAccess.FIX);
+        }
     }
 
     private void enableSsh(HostPlan host) throws IOException {
@@ -222,6 +242,10 @@ final class ClusterContexts {
                     ? ""
                     : endpoint + " leads to another node";
         } catch (IOException e) {
+            if (isDenial(e)) {
+                denials.put(host.host().name(), String.valueOf(e.getMessage()));
+                return "";
+            }
             return "failed to connect to " + endpoint + ": " + e.getMessage();
         }
     }

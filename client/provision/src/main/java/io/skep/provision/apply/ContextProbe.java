@@ -5,10 +5,12 @@ import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
 import io.skep.provision.host.HostApis;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshEndpoint;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -39,7 +41,11 @@ final class ContextProbe {
         }
     }
 
-    /** Returns the daemon's {@code /info}, or an empty view if it responds over TLS but rejects the request. */
+    /**
+     * Returns the daemon's {@code /info}, or an empty view if it responds over TLS with an error.
+     *
+     * @throws ApiStatusException with the status 403 if the daemon denies access to the certificate
+     */
     static JsonView info(String endpoint, Path certificates) throws IOException {
         if (endpoint.startsWith(SshEndpoint.SCHEME)) {
             return overSsh(endpoint);
@@ -73,6 +79,15 @@ final class ContextProbe {
             connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
             connection.setReadTimeout(READ_TIMEOUT_MILLIS);
             try {
+                if (connection.getResponseCode() == HttpsURLConnection.HTTP_FORBIDDEN) {
+                    InputStream body = connection.getErrorStream();
+                    throw new ApiStatusException(
+                            HttpsURLConnection.HTTP_FORBIDDEN,
+                            body == null
+                                    ? "access denied"
+                                    : JsonView.read(body.readNBytes(RESPONSE_BYTES_MAX))
+                                            .text("message"));
+                }
                 return connection.getResponseCode() == HttpsURLConnection.HTTP_OK
                         ? JsonView.read(connection.getInputStream().readNBytes(RESPONSE_BYTES_MAX))
                         : JsonView.EMPTY;

@@ -2,6 +2,8 @@ package io.skep.provision.apply;
 
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.PendingSettings;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
@@ -22,6 +24,7 @@ import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -29,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -88,22 +93,26 @@ public final class Provisioner {
     private ClusterPlan planChanges() throws IOException {
         ClusterCertificates certificates = local.certificates();
         Observation observed = hosts.observe();
+        Set<String> dockerHosts = observed.hosts().entrySet().stream()
+                .filter(host -> !host.getKey().runsSkep())
+                .map(host -> host.getValue().machine().safeName())
+                .collect(Collectors.toSet());
+        List<X509Certificate> ownerChain = certificates.ownerChain();
+        boolean ownerIsCurrent = ownerChain.size() >= (dockerHosts.isEmpty() ? 1 : 2);
         LocalState state = new LocalState(
                 local.packages().forHosts(observed.hosts()),
-                certificates::isOwnCa,
-                certificates.current(),
-                certificates.hasClient() ? local.contexts().current(certificates.client()) : Map.of(),
+                certificates::trustOf,
+                certificates.current(dockerHosts),
+                ownerIsCurrent ? local.contexts().current(certificates.client()) : Map.of(),
                 local.contexts().names(false));
         ClusterPlan plan = ClusterNameCheck.extend(
                 contexts.extend(ClusterPlanner.plan(inventory, observed, state, options), state.contexts()),
                 inventory.name(),
                 observed.clusterId(),
                 local.contexts());
-        plan = AutomationSetup.extend(
-                plan,
-                inventory.automation(),
-                observed.cluster() == null ? null : hosts.manager().api(),
-                options.prune());
+        ApiClient manager = observed.cluster() == null ? null : hosts.manager().api();
+        plan = AutomationSetup.extend(plan, inventory.automation(), manager, options.prune());
+        plan = OwnerAccess.extend(plan, manager, ownerIsCurrent ? ownerChain : List.of());
         StorageSection storage = inventory.storage();
         return storage == null
                 ? plan
@@ -144,6 +153,11 @@ public final class Provisioner {
             new RollingRestart(hosts, local.certificates(), progress, local.timeout()).run(plan.hosts());
             plan = replan(notice);
         }
+        if (plan.steps().containsKey(ClusterStep.OWNER_ROLE)
+                && OwnerAccess.grant(hosts.manager().api())) {
+            PendingSettings.await(hosts.manager().api(), "access")
+                    .forEach(warning -> progress.note("warning: access control: " + warning));
+        }
         Optional<String> context = contexts.apply(plan, plan.hosts());
         applySettings(plan);
         new ProxySetup(hosts.manager().api(), progress, local.timeout()).apply(inventory, plan);
@@ -162,6 +176,7 @@ public final class Provisioner {
                     inventory.automation(), hosts.manager().api(), options.prune(), progress, local.timeout());
         }
         new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
+        contexts.requireNoDenial();
         return context;
     }
 

@@ -35,6 +35,7 @@ public record ClusterPlan(
         ACME,
         FLOATING_ADDRESS,
         AUTOMATION,
+        OWNER_ROLE,
         SOCKET_ACCESS,
         CONTEXTS
     }

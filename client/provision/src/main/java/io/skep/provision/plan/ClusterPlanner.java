@@ -125,7 +125,7 @@ public final class ClusterPlanner {
                 problems.add(LostManagers.PROBLEM);
             }
         }
-        if (!ca.isBlank() && !options.replaceCa() && !local.isOwnCa().test(ca)) {
+        if (!ca.isBlank() && !options.replaceCa() && local.trust().apply(ca) == LocalState.ClientTrust.FOREIGN) {
             problems.add(
                     name + ": its API trusts a CA that is not on this computer; name that CA's directory with --certs,"
                             + " or lock out its clients with --replace-ca");
@@ -160,6 +160,11 @@ public final class ClusterPlanner {
         for (String listener : DaemonSettings.newlySecuredListeners(host.facts().daemon())) {
             warnings.add(name + ": the listener " + listener
                     + " is kept, but its clients will need TLS and a certificate from the cluster's CA");
+        }
+        if (local.isOpenToAllUsers(host.host(), host.facts())) {
+            warnings.add(name + ": every certificate of the cluster's CA controls this Docker Engine on port "
+                    + DaemonSettings.API_PORT + ", also a viewer's or a revoked one; skep cluster apply restricts it to"
+                    + " the owner's certificate, and restarts Docker");
         }
         ClusterNode node = host.node();
         host.replaced().stream()

@@ -199,6 +199,9 @@ final class HostPlanner {
                 || !certificate.digest().equals(daemon.tls().digest())) {
             parts.add("install a certificate for " + String.join(", ", names));
         }
+        if (local.isOpenToAllUsers(host, facts)) {
+            parts.add("accept only the owner's certificate");
+        }
         Set<String> keys = settings.changedKeys(daemon);
         if (!keys.isEmpty()) {
             parts.add("change " + String.join(", ", keys) + " in daemon.json");

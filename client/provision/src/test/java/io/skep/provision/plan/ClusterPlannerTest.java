@@ -131,7 +131,7 @@ final class ClusterPlannerTest {
         return ClusterPlanner.plan(
                 inventory,
                 new Observation(facts, failed, cluster),
-                new LocalState(packages, "own"::equals, Map.of(), Map.of(), Set.of()),
+                new LocalState(packages, PlanScenario::trust, Map.of(), Map.of(), Set.of()),
                 options);
     }
 

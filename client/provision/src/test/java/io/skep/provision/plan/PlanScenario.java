@@ -67,9 +67,10 @@ public final class PlanScenario {
                 .fields());
         JsonView changes = yaml(observed);
         if (changes.has("node")) {
-            all.putAll(yaml("build: current, swarmCa: root, clientCa: own, digest: issued, state: active, settings: {"
-                            + CONFIGURED + "}")
+            all.putAll(yaml("build: current, swarmCa: root,  digest: issued, state: active, settings: {" + CONFIGURED
+                            + "}")
                     .fields());
+            all.put("clientCa", entry.contains("engine: docker") ? "owner" : "own");
             all.put("advertised", "192.168.1." + (11 + facts.size()));
         }
         all.putAll(changes.fields());
@@ -133,7 +134,7 @@ public final class PlanScenario {
         return ClusterPlanner.plan(
                 inventory,
                 new Observation(hosts, Map.of(), cluster),
-                new LocalState(packages, "own"::equals, certificates, contexts, Set.of()),
+                new LocalState(packages, PlanScenario::trust, certificates, contexts, Set.of()),
                 options);
     }
 
@@ -158,6 +159,14 @@ public final class PlanScenario {
     static JsonView yaml(String cell) throws IOException {
         return new JsonView(
                 YamlReader.parse("table", ("{" + cell + "}").getBytes(UTF_8)).toJson());
+    }
+
+    static LocalState.ClientTrust trust(String clientCa) {
+        return switch (clientCa) {
+            case "own" -> LocalState.ClientTrust.CLUSTER_CA;
+            case "owner" -> LocalState.ClientTrust.OWNER;
+            default -> LocalState.ClientTrust.FOREIGN;
+        };
     }
 
     private static boolean isManager(JsonView host) {

@@ -2,8 +2,10 @@ package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
+import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.ProvisionedLab;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,6 +30,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 @Order(2)
 final class ClusterApplyTest {
     private static final String DOCKER_SETTINGS = "{\"max-concurrent-uploads\": 2}";
+
+    private static final String CERTIFICATES = ".skep/clusters/home/certs";
 
     private final List<DebianHost> hosts = new ArrayList<>();
     private final DebianLab lab;
@@ -153,6 +157,74 @@ final class ClusterApplyTest {
 
     @Test
     @Order(4)
+    void usersGetCertificatesThatDockerRefusesAndTheOwnerKeepsAccess() {
+        laptop.run(0, """
+                skep certs client fritz
+                skep certs client alice
+                skep access grant fritz viewer
+                skep access grant alice admin
+                skep access revoke cluster-admin
+                """);
+        assertThat(as("cluster-admin", 0, ping(5))).isEqualTo(name(5));
+        assertThat(as("fritz", 1, ping(5))).contains("certificate");
+
+        // Skep 0.3.0 gave Docker the cluster's CA.
+        String ca = lab.shell("cat " + CERTIFICATES + "/ca.pem").expect();
+        host(5).shell("echo '" + ca + "' >/etc/docker/certs/ca.pem; systemctl restart docker")
+                .expect();
+        assertThat(as("fritz", 0, ping(5))).isEqualTo(name(5));
+
+        assertThat(as("alice", 0, "skep access enable")).contains("Granted the admin role to cluster-admin");
+        assertThat(laptop.run(0, "skep --context home access ls")).contains("Access control is enabled");
+        assertThat(as("fritz", 0, lab.network().cli() + " node ls")).contains(name(5));
+        assertThat(as("fritz", 1, lab.network().cli() + " -H " + api(1) + " ps"))
+                .contains("access denied");
+    }
+
+    @Test
+    @Order(5)
+    void closesAnOpenDockerHostAndNoticesADeniedOwner() {
+        String finding = "controls the Docker Engine " + name(5);
+        Await.untilContains(() -> as("alice", 0, "skep status || true"), finding);
+        as("alice", 0, "skep access revoke --certificate " + CERTIFICATES + "/clients/cluster-admin/cert.pem");
+
+        assertThat(laptop.apply(1, ""))
+                .contains(
+                        name(5) + ": every certificate of the cluster's CA controls this Docker Engine",
+                        "accept only the owner's certificate; restart Docker",
+                        "the certificate of the docker contexts is revoked",
+                        "its docker contexts are denied on")
+                .doesNotContain("is ready:");
+        assertThat(as("fritz", 1, ping(5))).contains("certificate");
+
+        as("alice", 0, "skep access revoke cluster-admin");
+        laptop.run(
+                0,
+                "cp -r " + CERTIFICATES + "/clients/{cluster-admin,lost}; skep certs renew cluster-admin --new-keys");
+        assertThat(laptop.apply(0, "")).contains("which access control now denies", "Cluster home is ready");
+        assertThat(as("cluster-admin", 0, ping(5))).isEqualTo(name(5));
+        assertThat(as("lost", 1, ping(5))).contains("certificate");
+        Await.untilMatches(
+                "the finding is gone",
+                LabSwarm.SOON,
+                () -> laptop.run(0, "skep --context home status || true"),
+                status -> status.contains("nodes") && !status.contains(finding));
+    }
+
+    private String as(String user, int status, String command) {
+        return laptop.run(status, "source " + CERTIFICATES + "/clients/" + user + "/env.sh; " + command);
+    }
+
+    private String ping(int number) {
+        return lab.network().cli() + " -H " + api(number) + " system info --format '{{.Name}}'";
+    }
+
+    private String api(int number) {
+        return "tcp://" + host(number).address() + ":2376";
+    }
+
+    @Test
+    @Order(6)
     void upgradesManagersFirstAndKeepsContainersRunning() {
         host(1).dockerAsRoot("load", "-i", lab.image().toString()).expect();
         laptop.docker(
@@ -191,7 +263,7 @@ final class ClusterApplyTest {
     }
 
     @Test
-    @Order(5)
+    @Order(7)
     void resetAsksFirstAndKeepsVolumes() {
         host(1).dockerAsRoot("volume", "create", "kept").expect();
         String volume = host(1).dockerAsRoot("volume", "inspect", "-f", "{{.Mountpoint}}", "kept")

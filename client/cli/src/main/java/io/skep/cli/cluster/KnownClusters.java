@@ -1,0 +1,30 @@
+package io.skep.cli.cluster;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.provision.apply.ClusterDirectory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The clusters that {@code skep cluster} manages from this computer, in {@code ~/.skep/clusters}. */
+public record KnownClusters(Path path) {
+    public static KnownClusters of(CommandContext terminal) {
+        String home = terminal.environment()
+                .getOrDefault("USERPROFILE", terminal.environment().getOrDefault("HOME", ""));
+        return new KnownClusters(Path.of(home.isEmpty() ? System.getProperty("user.home") : home, ".skep", "clusters"));
+    }
+
+    public ClusterDirectory directory(String cluster) {
+        return new ClusterDirectory(path.resolve(cluster));
+    }
+
+    /** Returns the sorted names of the clusters whose CA is in their directory. */
+    public List<String> withCa() {
+        return Stream.of(Objects.requireNonNullElse(path.toFile().list(), new String[0]))
+                .filter(name -> Files.exists(directory(name).certificates().resolve("ca.pem")))
+                .sorted()
+                .toList();
+    }
+}

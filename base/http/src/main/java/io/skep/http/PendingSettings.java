@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Waits until the nodes have applied a cluster setting that a request has just changed. */
 public final class PendingSettings {
@@ -21,11 +22,17 @@ public final class PendingSettings {
      * Returns a warning for each reason why the change may not be in effect somewhere. It does not fail, because the
      * change is stored, and the nodes apply it when they can.
      *
-     * @param setting {@code access}, {@code proxy} or {@code registry}
+     * @param setting {@code access}, {@code address}, {@code keys}, {@code proxy} or {@code registry}
      */
     public static List<String> await(ApiClient api, String setting) {
         try {
-            return warnings(api.get("/skep/pending/" + setting, TIMEOUT).list("Pending"));
+            JsonView response = api.get("/skep/pending/" + setting, TIMEOUT);
+            return Stream.concat(
+                            byReason(response.list("Pending"), "Node").map(text -> "the change is pending on " + text),
+                            byReason(response.list("Certificates"), "Name")
+                                    .map(text ->
+                                            "a certificate is pending for " + text + "; see \"skep proxy status\""))
+                    .toList();
         } catch (IOException e) {
             // Skep 0.3 lacks the endpoint.
             return e instanceof ApiStatusException rejection && rejection.status() == 404
@@ -34,15 +41,14 @@ public final class PendingSettings {
         }
     }
 
-    private static List<String> warnings(List<JsonView> pending) {
+    private static Stream<String> byReason(List<JsonView> pending, String nameField) {
         return pending.stream()
                 .collect(groupingBy(
                         each -> each.text("Reason"),
                         LinkedHashMap::new,
-                        mapping(each -> each.text("Node"), joining(", "))))
+                        mapping(each -> each.text(nameField), joining(", "))))
                 .entrySet()
                 .stream()
-                .map(each -> "the change is pending on " + each.getValue() + ": " + each.getKey())
-                .toList();
+                .map(each -> each.getValue() + ": " + each.getKey());
     }
 }

@@ -67,6 +67,10 @@ class ApiClientTest {
                         .replace('\'', '"'));
         assertThat(PendingSettings.await(api, "proxy"))
                 .containsExactly("the change is pending on a, c: x", "the change is pending on b: y");
+        firstResponse = response(200, "{\"Certificates\":[{\"Name\":\"a.example\",\"Reason\":\"x\"}]}");
+        assertThat(PendingSettings.await(api, "proxy"))
+                .containsExactly("a certificate is pending for a.example: x; see \"skep proxy status\"");
+
         firstResponse = response(404, "page not found");
         assertThat(PendingSettings.await(api, "proxy")).isEmpty();
         firstResponse = response(503, "no leader");

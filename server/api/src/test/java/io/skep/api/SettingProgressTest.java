@@ -13,7 +13,9 @@ import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.api.system.SettingProgressEndpoints;
 import io.skep.common.JsonView;
+import io.skep.control.model.Lookups;
 import io.skep.node.ClusterSetting;
+import io.skep.node.SettingChecks;
 import io.skep.node.SettingChecks.Progress;
 import io.skep.node.SwarmNode;
 import io.skep.wire.Cluster;
@@ -27,6 +29,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -99,6 +102,47 @@ class SettingProgressTest {
                 .hasSize(3)
                 .allSatisfy(wanted ->
                         assertThat(wanted.toBuilder().clearProxy().build()).isEqualTo(Cluster.getDefaultInstance()));
+    }
+
+    @Test
+    void aWorkerGetsOnlyTheClockOfTheKeysAndIsNotAskedAboutTheAddress() throws Exception {
+        List<Cluster> asked = new CopyOnWriteArrayList<>();
+        SettingChecks checks = joinWorker().node().settingChecks();
+        checks.add(ClusterSetting.ADDRESS, _ -> Progress.finished("asked"));
+        checks.add(ClusterSetting.KEYS, wanted -> Progress.of(asked.add(wanted)));
+
+        send("POST", "/skep/network/rotate-keys", "{}");
+
+        assertThat(reasons("keys")).isEmpty();
+        long newest = Lookups.requireCluster(
+                        Objects.requireNonNull(manager.node().cluster()).read())
+                .getNetworkBootstrapKeysList()
+                .getLast()
+                .getLamportTime();
+        assertThat(asked)
+                .containsExactly(Cluster.newBuilder()
+                        .setEncryptionKeyLamportClock(newest)
+                        .build());
+        assertThat(reasons("address")).isEmpty();
+    }
+
+    @Test
+    void namesTheCertificatesThatAreNotIssuedOrNotServed() throws Exception {
+        joinWorker().node().settingChecks().setCertificateCheck(_ -> false);
+        send("POST", "/skep/proxy", "{'LANDomain': 'home'}");
+        send("POST", "/skep/dashboard", "{'Name': 'skep.home'}");
+        api = new Router();
+        // No runner issues certificates here.
+        new SettingProgressEndpoints(manager.node(), Duration.ofMillis(200)).addTo(api);
+
+        JsonView response = send("GET", "/skep/pending/proxy", "");
+
+        assertThat(response.list("Certificates"))
+                .extracting(each -> each.text("Name") + ": " + each.text("Reason"))
+                .containsExactly("skep.home: the leader has not issued it yet");
+        assertThat(response.list("Pending"))
+                .extracting(each -> each.text("Reason"))
+                .containsExactly("the node does not serve the current certificates yet");
     }
 
     @Test

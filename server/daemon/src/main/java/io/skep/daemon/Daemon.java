@@ -36,6 +36,7 @@ import io.skep.node.FeatureLevelFile;
 import io.skep.node.LanDnsService;
 import io.skep.node.NodeRunner;
 import io.skep.node.NodeSettings;
+import io.skep.node.SettingChecks;
 import io.skep.node.SwarmNode;
 import io.skep.node.TrustedClock;
 import io.skep.notify.NotificationRunner;
@@ -181,6 +182,11 @@ final class Daemon {
         EngineExecutor tasks = executor;
         if (tasks != null) {
             tasks.setFileTrees(node.taskFileTrees());
+            node.settingChecks()
+                    .add(
+                            ClusterSetting.KEYS,
+                            wanted -> SettingChecks.Progress.of(
+                                    tasks.hasNetworkKeys(wanted.getEncryptionKeyLamportClock())));
         }
         node.start();
         schedule(GossipMonitor.PERIOD, new GossipMonitor(node, engine)::check);
@@ -197,6 +203,9 @@ final class Daemon {
                         ? ServiceImages.NONE
                         : tasks.serviceImages();
             });
+        }
+        if (configuration.tls().mode() == TlsMode.MUTUAL) {
+            schedule(DockerApiMonitor.PERIOD, new DockerApiMonitor(node, this::apiCertificates, conditions)::check);
         }
         startRunners(node, engine, server, restic);
         if (configuration.metrics().isPresent()) {

@@ -16,6 +16,7 @@ import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeConditions;
 import io.skep.common.SteadyClock;
 import io.skep.common.files.FileTreeSource;
+import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.Manager;
@@ -123,8 +124,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.dockerRelay = settings.dockerDataRoot()
                 .map(root -> new DockerRegistryRelay(root, settings))
                 .orElse(null);
+        settingChecks.add(
+                ClusterSetting.ADDRESS,
+                wanted ->
+                        SettingChecks.Progress.of(floatingAddress().getAddress().equals(wanted.getFloatingAddress())));
         NodeProxy proxy = settings.proxy();
         if (proxy != null) {
+            settingChecks.setCertificateCheck(digest ->
+                    proxy.certificates().map(ServedCertificates::digest).equals(Optional.of(digest)));
             settingChecks.add(
                     ClusterSetting.PROXY,
                     wanted -> proxy.failureOf(wanted.getProxy())

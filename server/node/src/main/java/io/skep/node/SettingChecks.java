@@ -4,6 +4,7 @@ import io.skep.wire.Cluster;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Tells whether a {@link ClusterSetting} is in effect on this node, by asking the parts that apply it. Thread-safe. */
 public final class SettingChecks {
@@ -16,6 +17,10 @@ public final class SettingChecks {
     public record Progress(boolean finished, String reason) {
         public static final Progress IN_EFFECT = new Progress(true, "");
         public static final Progress NOT_APPLIED = pending("the node has not applied it yet");
+
+        public static Progress of(boolean inEffect) {
+            return inEffect ? IN_EFFECT : NOT_APPLIED;
+        }
 
         public static Progress pending(String reason) {
             return new Progress(false, reason);
@@ -30,10 +35,22 @@ public final class SettingChecks {
     private record Check(ClusterSetting setting, Function<Cluster, Progress> progress) {}
 
     private final List<Check> checks = new CopyOnWriteArrayList<>();
+    private volatile Predicate<String> servesCertificates = _ -> true;
 
     /** Adds the check of a part, which gets the {@linkplain ClusterSetting#extract wanted value}. */
     public void add(ClusterSetting setting, Function<Cluster, Progress> check) {
         checks.add(new Check(setting, check));
+    }
+
+    /** Sets the check of the proxy's certificates, which are not in the cluster object. It gets their digest. */
+    public void setCertificateCheck(Predicate<String> check) {
+        servesCertificates = check;
+    }
+
+    public Progress certificateProgress(String digest) {
+        return servesCertificates.test(digest)
+                ? Progress.IN_EFFECT
+                : Progress.pending("the node does not serve the current certificates yet");
     }
 
     /** Returns the progress of the first part in which the wanted value is not in effect. */

@@ -11,6 +11,7 @@ import io.skep.network.service.ProxyBackend;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
+import io.skep.wire.ServedCertificate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -53,7 +54,7 @@ public final class NodeProxy implements AutoCloseable {
     private static final String BLOCKS_FILE = "blocks";
 
     /** The last attempt to apply a configuration. Its failure is empty if HAProxy runs or has stopped as wanted. */
-    private record Attempt(ProxySettings settings, String failure) {}
+    private record Attempt(ProxyConfig config, String failure) {}
 
     private final String program;
     private final Path directory;
@@ -68,7 +69,7 @@ public final class NodeProxy implements AutoCloseable {
     private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
     private volatile @Nullable Thread thread;
     private volatile boolean serving;
-    private volatile @Nullable Attempt attempt = new Attempt(OFF.getSettings(), "");
+    private volatile @Nullable Attempt attempt = new Attempt(OFF, "");
     private boolean closed;
 
     // Only the thread uses these, once it has started.
@@ -129,7 +130,14 @@ public final class NodeProxy implements AutoCloseable {
     public Optional<String> failureOf(ProxySettings settings) {
         ProxySettings wanted = settings.getEnabled() ? settings : OFF.getSettings();
         Attempt last = attempt;
-        return last != null && last.settings().equals(wanted) ? Optional.of(last.failure()) : Optional.empty();
+        return last != null && last.config().getSettings().equals(wanted)
+                ? Optional.of(last.failure())
+                : Optional.empty();
+    }
+
+    /** Returns the certificates of the last configuration that was tried; nothing while a newer one is pending. */
+    public Optional<List<ServedCertificate>> certificates() {
+        return Optional.ofNullable(attempt).map(last -> last.config().getCertificatesList());
     }
 
     /** Returns the socket to which HAProxy sends webhooks. */
@@ -214,15 +222,14 @@ public final class NodeProxy implements AutoCloseable {
             if (config.equals(OFF)) {
                 serving = false;
                 remove();
-                attempt = new Attempt(config.getSettings(), "");
+                attempt = new Attempt(config, "");
                 return true;
             }
             List<NodeCondition> problems = run(config);
             report(problems);
             serving = process.pid().isPresent();
             if (serving || !problems.isEmpty()) {
-                attempt = new Attempt(
-                        config.getSettings(), serving ? "" : problems.getFirst().message());
+                attempt = new Attempt(config, serving ? "" : problems.getFirst().message());
             }
             return serving;
         } catch (IOException | RuntimeException e) {
@@ -232,7 +239,7 @@ public final class NodeProxy implements AutoCloseable {
             }
             NodeCondition failure = ProxyConditions.failed(e, directory);
             report(List.of(failure));
-            attempt = new Attempt(config.getSettings(), failure.message());
+            attempt = new Attempt(config, failure.message());
             return false;
         }
     }

@@ -347,6 +347,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return containers.get();
     }
 
+    /** Returns whether this node uses the cluster's network keys of a Lamport time, or newer ones. */
+    public boolean hasNetworkKeys(long lamportTime) {
+        return networkConfigurer.keyClock() >= lamportTime;
+    }
+
     NodeNetworkConfigurer networkConfigurer() {
         return networkConfigurer;
     }

@@ -45,6 +45,7 @@ final class NodeNetworkConfigurer {
     private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable NodeAddresses addresses;
     private volatile @Nullable ClusterNetworkConfig last;
+    private volatile long keyClock;
 
     NodeNetworkConfigurer(Supplier<Networks> networks, ContainerAttachments places) {
         this.networks = networks;
@@ -65,6 +66,12 @@ final class NodeNetworkConfigurer {
     void leave() {
         addresses = null;
         last = null;
+        keyClock = 0;
+    }
+
+    /** Returns the Lamport time of the newest key that is in use. */
+    long keyClock() {
+        return keyClock;
     }
 
     /** Applies a new configuration in the background. */
@@ -92,6 +99,10 @@ final class NodeNetworkConfigurer {
         try {
             networks.get().attacher(attachments);
             networks.get().cluster().configure(toConfig(networks.get(), own, next));
+            keyClock = next.keys().stream()
+                    .mapToLong(EncryptionKey::getLamportTime)
+                    .max()
+                    .orElse(0);
             networks.get().cluster().setMissingAliases(missingAliases(next));
             networks.get().cluster().setDockerEngines(own.dockerEngines());
             networks.get()

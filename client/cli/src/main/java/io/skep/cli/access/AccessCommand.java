@@ -9,6 +9,8 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
+import io.skep.provision.apply.ClusterCertificates;
+import io.skep.provision.apply.OwnerAccess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,6 +83,11 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
+            if (daemon.isOfAppliedCluster() && OwnerAccess.grant(daemon.api())) {
+                terminal.out()
+                        .println("Granted the admin role to " + ClusterCertificates.OWNER
+                                + ", the user of the cluster's docker contexts.");
+            }
             var _ = daemon.api().post(PATH, Map.of("Enabled", true));
             daemon.awaitApplied("access");
             terminal.out()

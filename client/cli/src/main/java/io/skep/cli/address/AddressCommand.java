@@ -28,6 +28,12 @@ public final class AddressCommand implements Runnable {
                 .addSubcommand(new AddressUnsetCommand(terminal));
     }
 
+    static void warnCannotWait(CommandContext terminal, String former) {
+        terminal.err()
+                .println("WARNING: the change is pending for a few seconds. This command cannot wait, because it"
+                        + " connects through " + former + "; check with \"skep address status\" at another address");
+    }
+
     @Override
     public void run() {
         spec.commandLine().usage(spec.commandLine().getOut());

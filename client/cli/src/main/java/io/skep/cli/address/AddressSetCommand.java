@@ -43,16 +43,34 @@ final class AddressSetCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         ApiClient api = daemon.api();
         String before = api.get(AddressCommand.PATH).text("Address");
-        api.post(AddressCommand.PATH, Map.of("Address", address));
-        if (!before.isEmpty() && !before.equals(address)) {
-            // This client may be connected through the former address, so it cannot wait.
-            terminal.out()
-                    .println("Floating address changed from " + before + " to " + address
-                            + ". Check it with \"skep address status\".");
+        if (before.isEmpty() || before.equals(address)) {
+            api.post(AddressCommand.PATH, Map.of("Address", address));
+            printHolder(api);
         } else {
-            terminal.out().println("Floating address " + address + " is held by " + awaitHolder(api) + ".");
+            change(api, before);
         }
         return CommandLine.ExitCode.OK;
+    }
+
+    private void change(ApiClient api, String before) throws IOException, InterruptedException {
+        boolean canWait = daemon.avoid(before);
+        api.post(AddressCommand.PATH, Map.of("Address", address));
+        terminal.out().println("Floating address changed from " + before + " to " + address + ".");
+        if (!canWait) {
+            AddressCommand.warnCannotWait(terminal, before);
+            return;
+        }
+        daemon.awaitApplied("address");
+        try {
+            printHolder(api);
+        } catch (IOException e) {
+            // A change that is stored has the exit code 0, like those of the other settings.
+            terminal.err().println("WARNING: " + e.getMessage());
+        }
+    }
+
+    private void printHolder(ApiClient api) throws IOException, InterruptedException {
+        terminal.out().println("Floating address " + address + " is held by " + awaitHolder(api) + ".");
     }
 
     private static String awaitHolder(ApiClient api) throws IOException, InterruptedException {

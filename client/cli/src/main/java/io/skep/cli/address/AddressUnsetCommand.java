@@ -27,7 +27,14 @@ final class AddressUnsetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        String before = daemon.api().get(AddressCommand.PATH).text("Address");
+        boolean canWait = daemon.avoid(before);
         daemon.api().delete(AddressCommand.PATH);
+        if (canWait) {
+            daemon.awaitApplied("address");
+        } else {
+            AddressCommand.warnCannotWait(terminal, before);
+        }
         terminal.out().println("The cluster has no floating address now.");
         return CommandLine.ExitCode.OK;
     }

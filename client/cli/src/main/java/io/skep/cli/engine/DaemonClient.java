@@ -86,6 +86,16 @@ public final class DaemonClient {
         PendingSettings.await(api(), setting).forEach(warning -> terminal.err().println("WARNING: " + warning));
     }
 
+    /** Returns whether the daemon belongs to a cluster whose contexts {@code skep cluster apply} has written here. */
+    public boolean isOfAppliedCluster() throws IOException {
+        return DockerConfigDirectory.of(terminal.environment()).isOfAppliedCluster(dialer().preferred());
+    }
+
+    /** Stops connecting through an IP address that is about to go away. Returns false if there is no other way. */
+    public boolean avoid(String address) throws IOException {
+        return dialer().avoid(address);
+    }
+
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
         return dialer().dial();

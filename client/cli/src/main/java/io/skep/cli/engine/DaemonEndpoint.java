@@ -1,6 +1,9 @@
 package io.skep.cli.engine;
 
+import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +25,22 @@ record DaemonEndpoint(
     /** Returns whether this is the context NAME of a cluster, as opposed to NAME-HOST. */
     boolean isWholeCluster() {
         return !cluster.isEmpty() && cluster.equals(context);
+    }
+
+    /** Returns whether connections go to an IP address, directly or by a name. */
+    boolean leadsTo(String address) {
+        try {
+            String name = switch (DaemonAddress.parse(host)) {
+                case DaemonAddress.Tcp tcp -> tcp.host();
+                case DaemonAddress.OverSsh(List<String> arguments) -> arguments.get(arguments.indexOf("--") + 1);
+                case DaemonAddress.UnixSocket _, DaemonAddress.NamedPipe _ -> "";
+            };
+            return !name.isEmpty()
+                    && Stream.of(InetAddress.getAllByName(name))
+                            .anyMatch(each -> each.getHostAddress().equals(address));
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** Returns the options with which the docker CLI uses this endpoint. */

@@ -62,6 +62,20 @@ final class FailoverDialer implements EngineConnection.Dialer {
         }
     }
 
+    DaemonEndpoint preferred() {
+        return endpoints.getFirst();
+    }
+
+    /** Drops the endpoints at an IP address. Returns false, and keeps them, if there is no other. */
+    synchronized boolean avoid(String address) {
+        List<DaemonEndpoint> others =
+                endpoints.stream().filter(each -> !each.leadsTo(address)).toList();
+        if (!others.isEmpty()) {
+            endpoints = others;
+        }
+        return !others.isEmpty();
+    }
+
     /** Returns the endpoint for all further connections: one that responds, if there is a choice. */
     synchronized DaemonEndpoint pin() throws IOException {
         if (endpoints.size() > 1) {

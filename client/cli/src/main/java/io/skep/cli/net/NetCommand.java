@@ -103,6 +103,7 @@ public final class NetCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             daemon.api().post("/skep/network/rotate-keys", Map.of());
+            daemon.awaitApplied("keys");
             return CommandLine.ExitCode.OK;
         }
     }

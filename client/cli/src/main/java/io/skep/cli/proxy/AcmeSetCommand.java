@@ -90,6 +90,7 @@ final class AcmeSetCommand implements Callable<Integer> {
         settings.put("Wildcards", wildcards);
         settings.put("CACertificate", caCertificate == null ? "" : Files.readString(caCertificate));
         daemon.api().post(AcmeCommand.PATH, settings);
+        daemon.awaitApplied("proxy");
         terminal.out().println("ACME is on. Follow the orders with \"skep proxy status\".");
         return CommandLine.ExitCode.OK;
     }

@@ -27,6 +27,7 @@ final class AcmeUnsetCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         daemon.api().delete(AcmeCommand.PATH);
+        daemon.awaitApplied("proxy");
         terminal.out().println("ACME is off. Its certificates are still served, but not renewed.");
         return CommandLine.ExitCode.OK;
     }

@@ -2,7 +2,6 @@ package io.skep.cli.proxy;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,9 +60,9 @@ final class ProxyUpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().post(ProxyCommand.PATH, request());
+        daemon.api().post(ProxyCommand.PATH, request());
         daemon.awaitApplied("proxy");
-        ProxyStatusCommand.print(terminal.out(), status);
+        ProxyStatusCommand.print(terminal.out(), daemon.api().get(ProxyCommand.PATH));
         return CommandLine.ExitCode.OK;
     }
 

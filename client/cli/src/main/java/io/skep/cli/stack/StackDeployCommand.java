@@ -84,6 +84,9 @@ final class StackDeployCommand implements Callable<Integer> {
             } catch (DeployFailedException e) {
                 throw output.explain(e);
             }
+            if (!detach) {
+                StackCertificates.awaitOrWarn(api, plan.name(), terminal.err());
+            }
             boolean changed =
                     plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
             output.print("Stack " + plan.name()

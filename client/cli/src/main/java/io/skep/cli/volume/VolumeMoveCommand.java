@@ -124,7 +124,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
         return move;
     }
 
-    private int finish(JsonView move) throws IOException {
+    private int finish(JsonView move) throws IOException, InterruptedException {
         String source = JsonFields.text(move, "From");
         String phase = JsonFields.text(move, "Phase");
         if (!phase.equals("completed")) {
@@ -142,6 +142,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
             JsonFields.texts(move, "Volumes")
                     .forEach(each -> terminal.out().println("  skep volume rm " + each + " --node " + source));
         }
+        VolumeTasks.awaitOrWarn(terminal, daemon, JsonFields.texts(move, "Volumes"));
         return CommandLine.ExitCode.OK;
     }
 }

@@ -9,6 +9,7 @@ import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         warnAboutTarget();
         JsonView response = daemon.api()
                 .post(
@@ -62,6 +63,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         terminal.out()
                 .println("Restored volume " + name + " on node " + JsonFields.text(response, "Node") + " from "
                         + ResponseText.describeSnapshot(response) + ".");
+        VolumeTasks.awaitOrWarn(terminal, daemon, List.of(name));
         return CommandLine.ExitCode.OK;
     }
 

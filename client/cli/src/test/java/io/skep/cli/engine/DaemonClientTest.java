@@ -65,6 +65,18 @@ class DaemonClientTest {
                 .hasLineCount(1);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "tcp://127.0.0.1:2376,false",
+        "tcp://localhost:2376,false",
+        "ssh://root@127.0.0.1,false",
+        "tcp://127.0.0.2:2376,true",
+        "unix:///run/skep.sock,true"
+    })
+    void knowsWhetherItDependsOnAnAddress(String host, boolean independent) throws IOException {
+        assertThat(new DaemonClient(terminal, host, null).avoid("127.0.0.1")).isEqualTo(independent);
+    }
+
     @Test
     void neverResendsARequest() throws IOException {
         try (ScriptedDaemon first = new ScriptedDaemon(home.socket("home")).respondWith(200)) {

@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
 import io.skep.http.ApiClient;
+import io.skep.http.PendingSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -30,6 +31,8 @@ final class FloatingAddressSetup {
                         ? ""
                         : "a manager is too old for floating-address; upgrade it with a newer package");
         manager.post(PATH, Map.of("Address", address));
+        PendingSettings.await(manager, "address")
+                .forEach(warning -> progress.note("warning: floating address: " + warning));
         HostTasks.await(
                 timeout,
                 () -> manager.get(PATH).text("Holder").isEmpty()

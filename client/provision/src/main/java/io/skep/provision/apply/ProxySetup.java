@@ -38,11 +38,14 @@ final class ProxySetup {
             } else {
                 api.delete(PATH);
             }
-            PendingSettings.await(api, "proxy").forEach(warning -> progress.note("warning: proxy: " + warning));
+
             progress.status("cluster", "the HTTPS proxy is " + (proxy.enabled() ? "on" : "off"));
         }
         if (plan.steps().containsKey(ClusterStep.ACME)) {
             post(ACME_PATH, proxy.acme());
+        }
+        if (plan.steps().containsKey(ClusterStep.PROXY) || plan.steps().containsKey(ClusterStep.ACME)) {
+            PendingSettings.await(api, "proxy").forEach(warning -> progress.note("warning: proxy: " + warning));
         }
     }
 

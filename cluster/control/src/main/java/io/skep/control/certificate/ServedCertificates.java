@@ -1,13 +1,16 @@
 package io.skep.control.certificate;
 
+import io.skep.common.Digests;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.ProxyCertificate;
 import io.skep.wire.ProxyIssuers;
 import io.skep.wire.ServedCertificate;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Selects the certificates that nodes serve. Each lists the routes' names, whatever else it is valid for. */
 public final class ServedCertificates {
@@ -22,6 +25,14 @@ public final class ServedCertificates {
                             .addNames(host));
         }
         return served.values().stream().map(ServedCertificate.Builder::build).toList();
+    }
+
+    /** Returns a digest that tells whether two nodes serve the same certificates. It covers no key. */
+    public static String digest(List<ServedCertificate> certificates) {
+        return Digests.of(certificates.stream()
+                .map(certificate -> certificate.getNamesList() + certificate.getChainPem())
+                .collect(Collectors.joining())
+                .getBytes(StandardCharsets.UTF_8));
     }
 
     private static ServedCertificate.Builder withoutNames(ProxyCertificate record) {

@@ -11,8 +11,11 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
 import io.skep.common.JsonView;
+import io.skep.control.certificate.CertificateWait;
+import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ClusterSetting;
 import io.skep.node.SettingChecks;
@@ -36,7 +39,7 @@ import java.util.stream.Stream;
 
 /**
  * {@code /skep/pending/{setting}}: waits until a {@link ClusterSetting} is in effect on every Skep node, and lists the
- * nodes where it is not. A Skep extension.
+ * nodes where it is not. For the proxy, it also waits for the certificates that need no ACME order. A Skep extension.
  *
  * <p>This is a request of its own, because a change of the access rules may close the connection that made it. The
  * manager asks the nodes, so nothing is stored.
@@ -70,7 +73,8 @@ public final class SettingProgressEndpoints {
     public static Router forManagers(SettingChecks checks) {
         Router router = new Router();
         router.add("POST", PATH + "{setting}", call -> {
-            Progress progress = checks.progress(setting(call), Cluster.parseFrom(call.body()));
+            Progress progress =
+                    ownProgress(checks, setting(call), Cluster.parseFrom(call.body()), call.query("certificates"));
             return Reply.json(JsonOut.object(out -> {
                 out.flag("Finished", progress.finished());
                 out.text("Reason", progress.reason());
@@ -79,36 +83,60 @@ public final class SettingProgressEndpoints {
         return router;
     }
 
+    /** @param certificates the digest of the certificates that the node should serve; empty if they do not matter */
+    private static Progress ownProgress(
+            SettingChecks checks, ClusterSetting setting, Cluster wanted, String certificates) {
+        Progress progress = checks.progress(setting, wanted);
+        return progress.equals(Progress.IN_EFFECT) && !certificates.isEmpty()
+                ? checks.certificateProgress(certificates)
+                : progress;
+    }
+
     private static ClusterSetting setting(Call call) {
         String name = call.path("setting");
         return Stream.of(ClusterSetting.values())
                 .filter(setting -> EnumNames.lower(setting).equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        new ApiException(404, "unknown setting \"" + name + "\": expected access, proxy or registry"));
+                .orElseThrow(() -> new ApiException(
+                        404, "unknown setting \"" + name + "\": expected access, address, keys, proxy or registry"));
     }
 
     private Reply pending(Call call) throws InterruptedException {
         ClusterSetting setting = setting(call);
         ClusterAccess cluster = new ClusterProvider(self).cluster();
         List<Node> nodes = cluster.read().nodes().values().stream()
+                .filter(setting::appliesTo)
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();
         long endNanos = System.nanoTime() + waitMax.toNanos();
+        Map<String, CertificateWait> certificates =
+                setting == ClusterSetting.PROXY ? awaitCertificates(cluster) : Map.of();
         List<Optional<Progress>> results = ParallelCalls.run(
                 nodes.stream()
                         .<Callable<Progress>>map(node -> () -> await(cluster, node.getId(), setting, endNanos))
                         .toList(),
-                waitMax.plus(LAST_CALL_TIMEOUT));
+                Duration.ofNanos(Math.max(0, endNanos - System.nanoTime())).plus(LAST_CALL_TIMEOUT));
         List<Map.Entry<Node, String>> pending = IntStream.range(0, nodes.size())
                 .mapToObj(i -> Map.entry(
                         nodes.get(i), results.get(i).orElse(UNREACHABLE).reason()))
                 .filter(each -> !each.getValue().isEmpty())
                 .toList();
-        return Reply.json(JsonOut.object(out -> out.array("Pending", pending, (item, each) -> {
-            item.text("Node", DisplayFormat.name(each.getKey()));
-            item.text("Reason", each.getValue());
-        })));
+        return Reply.json(JsonOut.object(out -> {
+            out.array("Pending", pending, (item, each) -> {
+                item.text("Node", DisplayFormat.name(each.getKey()));
+                item.text("Reason", each.getValue());
+            });
+            out.array("Certificates", List.copyOf(certificates.entrySet()), (item, each) -> {
+                item.text("Name", each.getKey());
+                item.text("Reason", each.getValue().reason());
+            });
+        }));
+    }
+
+    /** Leaves half of the time to the nodes. */
+    private Map<String, CertificateWait> awaitCertificates(ClusterAccess cluster) throws InterruptedException {
+        return CertificateWait.byName(cluster.awaitLocalState(
+                state -> !CertificateWait.byName(state).containsValue(CertificateWait.ISSUING), waitMax.dividedBy(2)));
     }
 
     private Progress await(ClusterAccess cluster, String nodeId, ClusterSetting setting, long endNanos)
@@ -127,9 +155,12 @@ public final class SettingProgressEndpoints {
             throws InterruptedException {
         ClusterState state = cluster.localState();
         Cluster wanted = setting.extract(Lookups.requireCluster(state));
+        String certificates = setting == ClusterSetting.PROXY
+                ? ServedCertificates.digest(ServedCertificates.of(state, RouteTable.of(state)))
+                : "";
         // A node call fails while this manager's own agent reconnects.
         if (nodeId.equals(self.status().nodeId())) {
-            return self.settingChecks().progress(setting, wanted);
+            return ownProgress(self.settingChecks(), setting, wanted, certificates);
         }
         Node node = state.nodes().get(nodeId);
         if (node == null || (node.hasDescription() && !NodeCapabilities.isSkep(node))) {
@@ -141,15 +172,18 @@ public final class SettingProgressEndpoints {
         if (node.hasDescription() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
             return TOO_OLD;
         }
-        return ask(cluster, node, setting, wanted.toByteString());
+        return ask(
+                cluster,
+                node,
+                PATH + EnumNames.lower(setting) + "?certificates=" + certificates,
+                wanted.toByteString());
     }
 
-    private static Progress ask(ClusterAccess cluster, Node node, ClusterSetting setting, ByteString wanted)
+    private static Progress ask(ClusterAccess cluster, Node node, String uri, ByteString wanted)
             throws InterruptedException {
         try {
-            JsonView response =
-                    JsonView.read(NodeRequests.send(cluster, node, "POST", PATH + EnumNames.lower(setting), wanted)
-                            .toByteArray());
+            JsonView response = JsonView.read(
+                    NodeRequests.send(cluster, node, "POST", uri, wanted).toByteArray());
             return new Progress(response.flag("Finished"), response.text("Reason"));
         } catch (NodeRequests.RejectedException e) {
             return e.status() == 404 ? TOO_OLD : Progress.finished(String.valueOf(e.getMessage()));

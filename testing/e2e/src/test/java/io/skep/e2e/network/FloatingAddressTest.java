@@ -10,6 +10,7 @@ import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -66,12 +67,23 @@ class FloatingAddressTest {
         cluster.awaitHolder(List.of(first));
 
         second.restart();
-        Await.untilPrints(() -> first.skep("address", "unset"), "no floating address");
-        Await.untilEquals(
-                "a manager has the address",
-                LabSwarm.SOON,
-                false,
-                () -> lab.hosts().stream().anyMatch(cluster::holds));
+
+        cluster.awaitSettled(first);
+
+        String other = lab.net() + ".201";
+        assertThat(first.skep("address", "set", other).expect()).contains(other + " is held by ");
+        assertThat(addresses()).contains(other + "/").doesNotContain(address + "/");
+        assertThat(first.skep("net", "rotate-keys"))
+                .extracting(Shell.Result::status, Shell.Result::err)
+                .containsExactly(0, "");
+        assertThat(first.skep("address", "unset").expect()).contains("no floating address");
+        assertThat(addresses()).doesNotContain(other + "/");
+    }
+
+    private String addresses() {
+        return lab.hosts().stream()
+                .map(host -> host.exec("ip", "-4", "address").expect())
+                .collect(Collectors.joining());
     }
 
     /** Retries, because a node's own report can make the update out of sequence. */

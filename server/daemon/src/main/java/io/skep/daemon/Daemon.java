@@ -334,6 +334,7 @@ final class Daemon {
                         configuration.execRoot().resolve("proxy"),
                         configuration.lan().clients(),
                         backends -> engine.networks().cluster().setProxyBackends(backends),
+                        () -> engine.networks().cluster().proxyTargets(),
                         conditions));
         made.resume();
         proxy = made;

@@ -168,6 +168,7 @@ final class RunningNode implements AutoCloseable {
             settings.lanNames().start(location.current().advertise().host());
         }
         if (settings.proxy() != null) {
+            settings.proxy().setBackendListener(this::refreshDescription);
             settings.proxy()
                     .setLanAddresses(() -> LanAddresses.find(
                             settings.lanInterface(),
@@ -350,6 +351,9 @@ final class RunningNode implements AutoCloseable {
         FloatingAddressReport floating = floatingAddress.report();
         if (!floating.getAddress().isEmpty()) {
             description.setFloatingAddress(floating);
+        }
+        if (settings.proxy() != null) {
+            description.addAllBackendFailures(settings.proxy().backendFailures());
         }
         return HostReport.addTo(description, settings.conditions())
                 .addAllAddresses(

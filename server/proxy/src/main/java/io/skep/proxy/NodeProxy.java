@@ -8,6 +8,8 @@ import io.skep.linux.AtomicFiles;
 import io.skep.linux.SearchPath;
 import io.skep.network.dns.LanClients;
 import io.skep.network.service.ProxyBackend;
+import io.skep.network.service.ProxyTargets;
+import io.skep.wire.BackendFailure;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
@@ -19,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +66,7 @@ public final class NodeProxy implements AutoCloseable {
     private final NodeConditions conditions;
     private final HaproxyProcess process;
     private final Haproxy haproxy;
+    private final BackendMonitor monitor;
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
 
     private volatile ProxyConfig desired = OFF;
@@ -83,12 +87,14 @@ public final class NodeProxy implements AutoCloseable {
      * @param directory a runtime directory that only this proxy uses
      * @param lanClients the subnets of {@code lan-clients}
      * @param mesh opens the backends, by service id
+     * @param targets returns the tasks that the mesh has for them
      */
     public NodeProxy(
             String program,
             Path directory,
             List<Subnet> lanClients,
             Consumer<Map<String, ProxyBackend>> mesh,
+            Supplier<Map<ProxyBackend, ProxyTargets>> targets,
             NodeConditions conditions) {
         this.program = program;
         this.directory = directory;
@@ -97,6 +103,7 @@ public final class NodeProxy implements AutoCloseable {
         this.conditions = conditions;
         this.process = new HaproxyProcess(directory);
         this.haproxy = new Haproxy(directory, process);
+        this.monitor = new BackendMonitor(directory, targets);
     }
 
     /** Continues with the configuration of the previous daemon, if any. Must precede any update. */
@@ -124,6 +131,16 @@ public final class NodeProxy implements AutoCloseable {
     /** Returns whether HAProxy was running and up to date at the last check, apart from rejected certificates. */
     public boolean isServing() {
         return serving;
+    }
+
+    /** Returns the services whose requests fail here, and have for a while. */
+    public List<BackendFailure> backendFailures() {
+        return monitor.failures();
+    }
+
+    /** Sets the listener for changes of {@link #backendFailures}. It must not block. */
+    public void setBackendListener(Runnable changed) {
+        monitor.setListener(changed);
     }
 
     /** Returns why these settings failed, or an empty string if they are in effect; nothing until they were tried. */
@@ -181,6 +198,7 @@ public final class NodeProxy implements AutoCloseable {
     }
 
     private void supervise() {
+        Thread sampler = Thread.ofVirtual().name("proxy-backends").start(monitor::run);
         try {
             while (true) {
                 wakes.clear();
@@ -195,6 +213,8 @@ public final class NodeProxy implements AutoCloseable {
             }
         } catch (InterruptedException _) {
             LOG.debug("proxy: supervisor stopped");
+        } finally {
+            sampler.interrupt();
         }
     }
 
@@ -266,6 +286,11 @@ public final class NodeProxy implements AutoCloseable {
                 .collect(Collectors.toMap(ProxyRoute::getServiceId, ProxyRoute::getPort, (first, _) -> first)));
         store(config);
         mesh.accept(backends);
+        Map<String, ProxyBackend> watched = new HashMap<>(backends);
+        config.getRoutesList().stream()
+                .filter(ProxyRoute::getMaintenance)
+                .forEach(route -> watched.remove(route.getServiceId()));
+        monitor.watch(watched, config.getSettings().getHttpsPort());
         Optional<String> binary = SearchPath.find(program);
         if (binary.isEmpty()) {
             // A running process would keep serving routes that are gone.

@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -59,7 +60,7 @@ class NodeProxyTest {
     }
 
     private static NodeProxy open(String program, Path directory, NodeConditions conditions) {
-        NodeProxy opened = new NodeProxy(program, directory, List.of(), _ -> {}, conditions);
+        NodeProxy opened = new NodeProxy(program, directory, List.of(), _ -> {}, Map::of, conditions);
         opened.resume();
         return opened;
     }

@@ -6,7 +6,6 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
-import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -99,8 +98,7 @@ final class ComparisonClusters implements AutoCloseable {
     /** Repeats a command until it prints this output in both clusters. */
     void awaitOutput(String output, String line) {
         for (Lab lab : List.of(docker, skep)) {
-            Await.untilEquals(
-                    line, LabSwarm.SOON, output, () -> run(lab, 1, line).out().strip());
+            Await.untilPrintsOnly(() -> run(lab, 1, line), output);
         }
     }
 

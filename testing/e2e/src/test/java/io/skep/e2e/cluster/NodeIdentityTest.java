@@ -59,23 +59,13 @@ class NodeIdentityTest {
                         "-c",
                         "echo served >/www/index.html; exec httpd -f -h /www")
                 .expect();
-        awaitServedThroughTheManager();
+        manager.awaitPage("8080/", "served\n");
         containers = worker.docker("ps", "-q").lines();
     }
 
     @AfterAll
     void close() {
         lab.close();
-    }
-
-    private void awaitServedThroughTheManager() {
-        Await.untilEquals(
-                "the task answers",
-                LabSwarm.SOON,
-                "served",
-                () -> Shell.run("curl", "-sm1", "--noproxy", "*", "http://" + manager.address() + ":8080/")
-                        .out()
-                        .strip());
     }
 
     private String inspect(LabHost node, String format) {
@@ -98,7 +88,7 @@ class NodeIdentityTest {
                 LabSwarm.SOON,
                 "ready " + worker.address(),
                 () -> inspect(worker, "{{.Status.State}} {{.Status.Addr}}"));
-        awaitServedThroughTheManager();
+        manager.awaitPage("8080/", "served\n");
         assertThat(worker.docker("info", "--format", "{{.Swarm.NodeAddr}}").expect())
                 .isEqualTo(worker.address());
         assertThat(worker.docker("ps", "-q").lines()).isEqualTo(containers);
@@ -116,7 +106,7 @@ class NodeIdentityTest {
         Await.untilEquals(
                 "Raft knows", LabSwarm.SOON, next + ":2377", () -> inspect(manager, "{{.ManagerStatus.Addr}}"));
         Await.untilEquals("the worker knows", LabSwarm.SOON, List.of(next + ":2377"), worker::managers);
-        awaitServedThroughTheManager();
+        manager.awaitPage("8080/", "served\n");
         assertThat(worker.docker("ps", "-q").lines()).isEqualTo(containers);
     }
 
@@ -138,7 +128,7 @@ class NodeIdentityTest {
         assertThat(clone.docker("ps", "-q").lines()).isEmpty();
         clone.docker("swarm", "leave").expect();
         clone.stop();
-        awaitServedThroughTheManager();
+        manager.awaitPage("8080/", "served\n");
         assertThat(worker.docker("ps", "-q").lines()).isEqualTo(containers);
     }
 
@@ -162,6 +152,6 @@ class NodeIdentityTest {
 
         manager.exec("rm", filler + "1M", filler + "1K").expect();
         manager.docker("config", "create", "second", config).expect();
-        awaitServedThroughTheManager();
+        manager.awaitPage("8080/", "served\n");
     }
 }

@@ -28,8 +28,10 @@ public final class PasskeyLogin {
         cluster.lab().add(BROWSER_HOST);
         manager.skep("dashboard", "up", "skep.home").expect();
         assertThat(manager.exec("ss", "-Hltn", "sport = :2378").expect()).isNotEmpty();
+        // The certificate is served at once, but HAProxy may not have checked the dashboard's health yet.
+        cluster.curl(address, ORIGIN).expect();
         try (Browser browser = browser(cluster, address)) {
-            awaitServed(cluster, address);
+            cluster.awaitResponse(address, ORIGIN + "/login.html", "<title>Log in");
             accept(browser, invite(manager, "anna"), "as dashboard:anna (viewer)");
             submit(browser, "Log out");
             browser.awaitText("Log in to Skep");
@@ -45,11 +47,7 @@ public final class PasskeyLogin {
         }
     }
 
-    static void awaitServed(ProxyLab cluster, String address) {
-        cluster.awaitResponse(address, ORIGIN + "/login.html", "<title>Log in");
-    }
-
-    /** Chromium has no flag that adds a root certificate; {@link #awaitServed} verifies the chain. */
+    /** Chromium has no flag that adds a root certificate; curl verifies the chain. */
     static Browser browser(ProxyLab cluster, String address) throws IOException {
         Browser browser = new Browser(
                 cluster.lab().host(BROWSER_HOST),

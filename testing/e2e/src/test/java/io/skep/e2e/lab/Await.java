@@ -70,6 +70,15 @@ public final class Await {
                 .out();
     }
 
+    /** Repeats a command for up to a minute, until its standard output is a text, apart from surrounding whitespace. */
+    public static void untilPrintsOnly(Supplier<Shell.Result> command, String expected) {
+        untilMatches(
+                "the output is " + expected,
+                LabSwarm.SOON,
+                command,
+                result -> result.out().strip().equals(expected));
+    }
+
     /** Repeats a command until its exit status is 0. */
     public static void untilSucceeds(Supplier<Shell.Result> command) {
         untilMatches("the command succeeds", TIMEOUT, command, result -> result.status() == 0);

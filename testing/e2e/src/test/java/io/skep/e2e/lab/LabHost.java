@@ -183,6 +183,16 @@ public final class LabHost {
         return Shell.run(Shell.COMMAND_TIMEOUT, lab.environment(), all);
     }
 
+    /** Waits until this host serves exactly this content at {@code PORT/PATH} to a client on the LAN. */
+    public void awaitPage(String portAndPath, String content) {
+        String url = "http://" + address() + ":" + portAndPath;
+        Await.untilEquals(
+                url,
+                LabSwarm.SOON,
+                content,
+                () -> Shell.run("curl", "-sm1", "--noproxy", "*", url).out());
+    }
+
     /** Runs the command skep against the engine of this host. */
     public Shell.Result skep(String... arguments) {
         return SkepCli.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", socket()), List.of(arguments));

@@ -105,16 +105,8 @@ class MeshPathsTest {
         return host.docker("ps", "-q", "--filter", "name=" + service + ".1").expect();
     }
 
-    private static void awaitPage(LabHost from, String url, String page) {
-        Await.untilEquals(
-                url + " answers",
-                LabSwarm.SOON,
-                page,
-                () -> from.exec("curl", "-sm2", url).out().strip());
-    }
-
     private static void tasksReachPublishedPortsOnly(LabHost manager, LabHost worker) {
-        awaitPage(worker, worker.address() + ":8080", "shop");
+        Await.untilPrintsOnly(() -> worker.exec("curl", "-sm2", worker.address() + ":8080"), "shop");
         String blog = container(manager, "blog");
         String fetch = "for url in %1$s:8080 %1$s:8090 %2$s:8080; do timeout 20 wget -qO- http://$url; done"
                 .formatted(manager.address(), worker.address());
@@ -138,10 +130,10 @@ class MeshPathsTest {
     }
 
     private static void aPortConflictIsLimitedToItsNode(LabHost manager, LabHost worker) {
-        awaitPage(worker, worker.address() + ":9100", "shop");
+        Await.untilPrintsOnly(() -> worker.exec("curl", "-sm2", worker.address() + ":9100"), "shop");
         Await.untilPrints(() -> manager.skep("why", "shop"), "port 9100/tcp of service shop", "busybox (process ");
         manager.exec("sh", "-c", "kill $(cat /run/holder.pid)").expect();
-        awaitPage(worker, manager.address() + ":9100", "shop");
+        Await.untilPrintsOnly(() -> worker.exec("curl", "-sm2", manager.address() + ":9100"), "shop");
         assertThat(manager.docker("info").err()).doesNotContain("9100");
     }
 

@@ -105,12 +105,12 @@ public final class ProxyLab {
         return host.exec("pgrep", "-f", "^[^ ]*haproxy -D").out().strip();
     }
 
-    /** Returns a file with the root of the private CA; waits until the cluster has one. */
+    /** Returns a file with the root of the private CA. */
     public Path rootCertificate() {
         Path file = lab.state().resolve("proxy-ca.pem");
         if (!Files.exists(file)) {
             try {
-                Files.writeString(file, Await.untilPrints(() -> manager().skep("proxy", "ca"), "BEGIN CERTIFICATE"));
+                Files.writeString(file, manager().skep("proxy", "ca").expect());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

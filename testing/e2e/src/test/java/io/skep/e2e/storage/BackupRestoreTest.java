@@ -42,6 +42,7 @@ class BackupRestoreTest {
     private static final String HOME = System.getProperty("skep.home");
     private static final String PASSWORD = "correct horse battery";
     private static final String IMAGE = "localhost:5000/app:1";
+    private static final String PRINT_NOTES = "echo $(cat /bind/note /image/note)";
     private static final String NOTES_IMAGE = "localhost:5000/notes:1";
 
     private final Lab lab = new Lab("backup");
@@ -110,7 +111,7 @@ class BackupRestoreTest {
         first.docker("tag", "bb:1", IMAGE).expect();
         database.create(
                 first, "src=shop_data,volume-label=io.skep.volume=pinned", "--constraint=node.labels.database!=no");
-        awaitServedThrough(first);
+        first.awaitPage("8080/token", "s3cr3t-value");
         database.awaitWrite(first);
         first.docker("push", IMAGE).expect();
         first.skep("stack", "deploy", "-c", compose.toString(), "site").expect();
@@ -123,19 +124,6 @@ class BackupRestoreTest {
 
     private String file(String name, String content) throws IOException {
         return Files.writeString(lab.state().resolve(name), content).toString();
-    }
-
-    private static void awaitServedThrough(LabHost host) {
-        awaitServed(host, 8080, "s3cr3t-value");
-    }
-
-    private static void awaitServed(LabHost host, int port, String content) {
-        Await.untilEquals(
-                "the task serves its file through " + host.name(),
-                LabSwarm.SOON,
-                content,
-                () -> Shell.run("curl", "-sm1", "--noproxy", "*", "http://" + host.address() + ":" + port + "/token")
-                        .out());
     }
 
     private static void assertFails(Shell.Result result, String message) {
@@ -303,7 +291,7 @@ class BackupRestoreTest {
         assertThat(second.skep("restore", backup.toString(), "-i", key).expect())
                 .contains("Restored the registry's images", "Restored the shipped files");
 
-        awaitServedThrough(second);
+        second.awaitPage("8080/token", "s3cr3t-value");
         Await.until(
                 "the worker has reconnected",
                 LabSwarm.SOON,
@@ -349,7 +337,7 @@ class BackupRestoreTest {
         second.skep("volume", "restore", bind).expect();
 
         // The new task has the restored bind, and the volume of the former container.
-        awaitNotes(worker);
+        assertThat(inNotes(worker, PRINT_NOTES).expect()).isEqualTo("a b");
         try (Stream<Path> beside = Files.list(bound.getParent())) {
             assertThat(beside.filter(path -> !path.equals(bound)))
                     .singleElement()
@@ -360,14 +348,6 @@ class BackupRestoreTest {
     private static Shell.Result inNotes(LabHost host, String script) {
         return host.docker(
                 "exec", host.docker("ps", "-q", "--filter=name=notes").expect(), "sh", "-c", script);
-    }
-
-    private static void awaitNotes(LabHost host) {
-        Await.untilEquals(
-                "the task has both notes",
-                LabSwarm.SOON,
-                "a b",
-                () -> inNotes(host, "echo $(cat /bind/note /image/note)").out().strip());
     }
 
     @Test
@@ -397,14 +377,14 @@ class BackupRestoreTest {
         assertThat(definitions(third)).isEqualTo(definitions);
         assertThat(database.awaitWrite(third)).isSameAs(third);
         assertThat(database.rows(third)).containsAll(rows);
-        awaitNotes(third);
+        Await.untilPrintsOnly(() -> inNotes(third, PRINT_NOTES), "a b");
         third.docker("service", "update", "--detach", "--image=" + IMAGE, "--constraint-rm=node.role==worker", "web")
                 .expect();
-        awaitServedThrough(third);
+        third.awaitPage("8080/token", "s3cr3t-value");
 
         // No node has had these files in a volume.
         third.docker("service", "scale", "--detach", "site_web=1").expect();
-        awaitServed(third, 8081, "shipped");
+        third.awaitPage("8081/token", "shipped");
     }
 
     private static String read(Path file) {

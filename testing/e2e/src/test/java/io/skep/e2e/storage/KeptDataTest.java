@@ -105,7 +105,6 @@ class KeptDataTest {
 
         LabHost other = first == manager ? worker : manager;
         manager.skep("volume", "move", volume, "--to", other.name()).expect();
-        swarm.awaitRunning(manager, "notes_app", 1);
         assertThat(hostOf("notes_app")).isSameAs(other);
         assertThat(inTask("notes_app", "cat /data/log")).isEqualTo("before\nafter");
     }

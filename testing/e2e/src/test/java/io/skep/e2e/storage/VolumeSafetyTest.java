@@ -187,13 +187,9 @@ class VolumeSafetyTest {
 
     private void awaitSql(String statement, String expected) {
         String container = containers(second, "postgres").getFirst();
-        Await.untilEquals(
-                "PostgreSQL answers",
-                LabSwarm.SOON,
-                expected,
-                () -> second.docker("exec", container, "psql", "postgresql://app:example@127.0.0.1", "-Atc", statement)
-                        .out()
-                        .strip());
+        Await.untilPrintsOnly(
+                () -> second.docker("exec", container, "psql", "postgresql://app:example@127.0.0.1", "-Atc", statement),
+                expected);
     }
 
     @Test

@@ -135,7 +135,6 @@ class CheckpointFaultsTest {
         manager.skep("volume", "restore", "data").expect();
         assertThat(inVolume("ls | wc -l").expect()).isEqualTo("10000");
 
-        new LabSwarm(lab).awaitRunning(manager, "shop_app", 1);
         worker.docker(
                         "exec",
                         "-d",

@@ -10,6 +10,7 @@ import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
+import io.skep.control.data.DataRecorder;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.orchestrator.GlobalOrchestrator;
@@ -58,6 +59,7 @@ final class LoopPhases {
     private final RestartSupervisor restarts;
     private final Updater updater;
     private final BindLocator binds;
+    private final DataRecorder data;
     private final VolumePinner pinner;
 
     LoopPhases(ClusterState state, Instant now, IdSource ids, NodeLiveness liveness, long slotsMax) {
@@ -70,6 +72,7 @@ final class LoopPhases {
         this.restarts = new RestartSupervisor(state, slots);
         this.updater = new Updater(state, slots, restarts);
         this.binds = new BindLocator(state, new TaskReplacer(slots));
+        this.data = new DataRecorder(state);
         this.pinner = new VolumePinner(state, ids);
     }
 
@@ -105,13 +108,17 @@ final class LoopPhases {
         return List.of(
                 new StackUpdateSupervisor(state, now, ids, slots, liveness, commands::handleForUpdate, survey -> {
                     binds.surveyed(survey);
+                    data.surveyed(survey);
                     pinner.surveyed(survey);
                 }));
     }
 
-    /** Precedes the loops that would apply a restart policy to a task that found a bind source missing. */
+    /**
+     * Precedes the loops that would apply a restart policy to a task that found a bind source missing, and those that
+     * replace or remove a task whose data is not recorded yet.
+     */
     private List<Loop> bookkeeping() {
-        return List.of(slots, new RemovedServiceCleaner(state), binds);
+        return List.of(slots, new RemovedServiceCleaner(state), binds, data);
     }
 
     /** Precedes orchestration, which stops the tasks of a drained node unless they or their volumes are moving. */

@@ -5,6 +5,7 @@ import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Config;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.DataRecord;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.ImageWatch;
 import io.skep.wire.Network;
@@ -121,6 +122,11 @@ public final class ClusterState {
     /** Returns the records of pinned and shared volumes, by volume name. */
     public ObjectTable<VolumeRecord> volumes() {
         return table(Kind.VOLUME);
+    }
+
+    /** Returns the records of the data that stacks have used, by volume name or host path. */
+    public ObjectTable<DataRecord> dataRecords() {
+        return table(Kind.DATA);
     }
 
     public ObjectTable<ProxyCertificate> proxyCertificates() {

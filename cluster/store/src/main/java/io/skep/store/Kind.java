@@ -5,6 +5,7 @@ import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;
 import io.skep.wire.Config;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.DataRecord;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.ImageWatch;
 import io.skep.wire.LogChange;
@@ -230,6 +231,18 @@ public final class Kind<T extends Message> {
                     LogChange.KindCase.FOLLOWED_STACK,
                     LogChange::getFollowedStack,
                     (change, stack) -> change.setFollowedStack(stack.toBuilder().clearMeta())));
+
+    public static final Kind<DataRecord> DATA = register(
+            ObjectKind.OBJECT_KIND_DATA,
+            "data record",
+            DataRecord::getSource,
+            data -> "",
+            DataRecord::getMeta,
+            (data, meta) -> data.toBuilder().setMeta(meta).build(),
+            new LogField<>(
+                    LogChange.KindCase.DATA,
+                    LogChange::getData,
+                    (change, data) -> change.setData(data.toBuilder().clearMeta())));
 
     /**
      * The field of {@link LogChange} that carries an object, in the log and in snapshots.

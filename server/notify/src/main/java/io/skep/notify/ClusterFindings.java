@@ -5,6 +5,7 @@ import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
+import io.skep.control.explain.DataFindings;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.FollowFindings;
@@ -39,6 +40,7 @@ public final class ClusterFindings {
             ClusterState state, ClusterState visible, boolean administrator, Instant now) {
         List<StatusFinding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
         findings.addAll(StackUpdateFindings.of(visible, now));
+        findings.addAll(DataFindings.of(state, visible));
         findings.addAll(backups(state, visible, administrator, now));
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));

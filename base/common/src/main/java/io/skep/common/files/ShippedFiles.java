@@ -1,6 +1,10 @@
 package io.skep.common.files;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.common.Digests;
 import io.skep.common.label.SkepLabel;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,7 +19,32 @@ public final class ShippedFiles {
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
+    private static final String STACK_LABEL = "com.docker.stack.namespace";
+    private static final int HASH_BYTES = 4;
+
     private ShippedFiles() {}
+
+    /** Returns the end of the name of a project path's volume, which distinguishes equal file names. */
+    public static String nameSuffix(String path) {
+        return "-" + HexFormat.of().formatHex(Digests.sha256().digest(path.getBytes(UTF_8)), 0, HASH_BYTES);
+    }
+
+    /**
+     * Returns the path in the Compose project that a volume stands for, or the empty string. The name tells it for a
+     * plainly named entry of the project directory or its parent; other volumes have a label.
+     */
+    public static String projectPath(String volume, Map<String, String> labels) {
+        String prefix = labels.getOrDefault(STACK_LABEL, "") + "_";
+        int end = volume.lastIndexOf('-');
+        if (!volume.startsWith(prefix) || end < prefix.length()) {
+            return "";
+        }
+        String fileName = volume.substring(prefix.length(), end);
+        return Stream.of(fileName, "./" + fileName, "../" + fileName)
+                .filter(path -> volume.endsWith(nameSuffix(path)))
+                .findFirst()
+                .orElse("");
+    }
 
     public static boolean isDigest(String text) {
         return DIGEST.matcher(text).matches();

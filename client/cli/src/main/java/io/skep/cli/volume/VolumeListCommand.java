@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,7 +60,7 @@ final class VolumeListCommand implements Callable<Integer> {
             return CommandLine.ExitCode.OK;
         }
         List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP"));
+        rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP", "PATH"));
         for (JsonView volume : response.list("Volumes")) {
             List<JsonView> copies = new ArrayList<>(volume.list("Copies"));
             if (volume.has("NodeID") && volume.text("NodeID").isEmpty() && !volume.flag("Ambiguous")) {
@@ -83,7 +85,12 @@ final class VolumeListCommand implements Callable<Integer> {
     private static List<String> row(JsonView volume, JsonView copy) {
         boolean used =
                 !volume.has("NodeID") || JsonFields.text(volume, "NodeID").equals(JsonFields.text(copy, "NodeID"));
-        List<String> services = JsonFields.texts(volume, "Services");
+        List<String> services = new ArrayList<>(JsonFields.texts(volume, "Services"));
+        volume.list("Mounts").stream()
+                .filter(mount -> !mount.flag("InUse"))
+                .map(mount -> "(" + JsonFields.text(mount, "Service") + ")")
+                .distinct()
+                .forEach(services::add);
         return List.of(
                 JsonFields.text(volume, "Name"),
                 JsonFields.text(volume, "Kind"),
@@ -93,6 +100,19 @@ final class VolumeListCommand implements Callable<Integer> {
                 used && !services.isEmpty() ? String.join(",", services) : NONE,
                 used && volume.has("LastBackup")
                         ? JsonFields.text(volume.at("LastBackup"), "Time").replaceAll("\\..*Z$", "Z")
-                        : NONE);
+                        : NONE,
+                path(volume));
+    }
+
+    /** Returns the mount targets, after the path in the project or on the host as in a Compose file. */
+    private static String path(JsonView volume) {
+        String targets = volume.list("Mounts").stream()
+                .map(mount -> JsonFields.text(mount, "Target"))
+                .distinct()
+                .collect(Collectors.joining(","));
+        String path = Stream.of(JsonFields.text(volume, "ProjectPath"), JsonFields.text(volume, "HostPath"), targets)
+                .filter(part -> !part.isEmpty())
+                .collect(Collectors.joining(":"));
+        return path.isEmpty() ? NONE : path;
     }
 }

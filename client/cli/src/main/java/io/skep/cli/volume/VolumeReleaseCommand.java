@@ -2,8 +2,11 @@ package io.skep.cli.volume;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -11,12 +14,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep volume release}: gives up a pinned volume's data, so that its tasks can run elsewhere. */
+/** {@code skep volume release}: gives up the data of a volume or host path, so that its tasks can run elsewhere. */
 @Command(
         name = "release",
         description = {
-            "Let the tasks of a pinned volume start on another node, with an empty volume.",
-            "The old data is not deleted: \"skep volume adopt\" returns to it."
+            "Let the tasks of a volume or host path start on another node, without its data.",
+            "The old data is not deleted: \"skep volume adopt\" returns to a volume."
         },
         footer = "skep volume release shop_data",
         mixinStandardHelpOptions = true)
@@ -26,8 +29,8 @@ final class VolumeReleaseCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(paramLabel = "NAME", description = "Volume name")
-    private String name = "";
+    @Parameters(arity = "1..*", paramLabel = "NAME", description = "Volume name, or absolute source of a bind mount")
+    private List<String> names = List.of();
 
     VolumeReleaseCommand(CommandContext terminal) {
         this.terminal = terminal;
@@ -35,9 +38,26 @@ final class VolumeReleaseCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().post(VolumeCommand.path(name) + "/release", Map.of());
-        terminal.out().println("Volume " + name + " is released: its next task starts with an empty volume.");
-        VolumeCommand.printStaleCopies(terminal, name, response);
+        for (String name : names) {
+            release(name);
+        }
         return CommandLine.ExitCode.OK;
+    }
+
+    private void release(String name) throws IOException {
+        if (name.startsWith("/")) {
+            JsonView response = daemon.api().post("/skep/data/release?path=" + ApiRequest.encode(name), Map.of());
+            terminal.out().println("Host path " + name + " is released: no task waits for its data.");
+            JsonFields.texts(response, "StaleCopies")
+                    .forEach(node -> terminal.out().println("Node " + node + " keeps its files."));
+            return;
+        }
+        JsonView response = daemon.api().post(VolumeCommand.path(name) + "/release", Map.of());
+        terminal.out()
+                .println("Volume " + name + " is released: "
+                        + (response.flag("Unpinned")
+                                ? "no task waits for its data."
+                                : "its next task starts with an empty volume."));
+        VolumeCommand.printStaleCopies(terminal, name, response);
     }
 }

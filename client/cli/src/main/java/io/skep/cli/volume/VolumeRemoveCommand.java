@@ -26,7 +26,10 @@ final class VolumeRemoveCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(arity = "1..*", paramLabel = "NAME", description = "Volume name")
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "NAME",
+            description = "Volume name, or a host path to forget; its files stay")
     private List<String> names = List.of();
 
     @Option(names = "--node", paramLabel = "NODE", description = "Delete only the stale or unpinned copy on this node")
@@ -49,7 +52,10 @@ final class VolumeRemoveCommand implements Callable<Integer> {
         }
         String query = "?force=" + force + (node == null ? "" : "&node=" + ApiRequest.encode(node));
         for (String name : names) {
-            ResponseText.printWarnings(terminal, daemon.api().delete(VolumeCommand.path(name) + query));
+            String path = name.startsWith("/")
+                    ? "/skep/data" + query + "&path=" + ApiRequest.encode(name)
+                    : VolumeCommand.path(name) + query;
+            ResponseText.printWarnings(terminal, daemon.api().delete(path));
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

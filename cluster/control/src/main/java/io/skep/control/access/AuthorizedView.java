@@ -12,6 +12,7 @@ import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.Config;
 import io.skep.wire.ContainerSpec;
+import io.skep.wire.DataRecord;
 import io.skep.wire.Driver;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.Mount;
@@ -127,6 +128,7 @@ public final class AuthorizedView implements ClusterState.View {
                                 ? null
                                 : image;
                     case VolumeRecord volume -> seesVolume(volume) ? shown(volume) : null;
+                    case DataRecord data -> shown(data);
                     default -> null;
                 };
     }
@@ -164,6 +166,14 @@ public final class AuthorizedView implements ClusterState.View {
             shown.getJobBuilder().clearDumps().clearError();
         }
         return shown.build();
+    }
+
+    private @Nullable DataRecord shown(DataRecord data) {
+        DataRecord.Builder shown = data.toBuilder().clearUses();
+        data.getUsesList().stream()
+                .filter(use -> rights.roleForStack(use.getStack()) != Role.NONE)
+                .forEach(shown::addUses);
+        return shown.getUsesCount() == 0 ? null : shown.build();
     }
 
     private boolean seesNetwork(Network network) {

@@ -122,6 +122,19 @@ public final class BindSources {
         }
     }
 
+    /** Forgets that a node has a path, so that another node may create it. */
+    public static void forget(Transaction transaction, String nodeId, String path) {
+        Node node = transaction.state().nodes().get(nodeId);
+        if (node != null && !on(node, path).getPath().isEmpty()) {
+            put(
+                    transaction,
+                    node,
+                    node.getBindSourcesList().stream()
+                            .filter(source -> !source.getPath().equals(path))
+                            .toList());
+        }
+    }
+
     static void put(Transaction transaction, Node node, List<BindSource> sources) {
         transaction.put(
                 Kind.NODE,
@@ -130,12 +143,14 @@ public final class BindSources {
 
     /** Returns the located source whose absence a task's status reports, or null. */
     static @Nullable String missingIn(ClusterState state, Task task, TaskStatus status) {
+        String path = reportedMissing(status);
+        return path != null && of(state, task).contains(path) ? path : null;
+    }
+
+    /** Returns the source whose absence a task's status reports, or null. */
+    public static @Nullable String reportedMissing(TaskStatus status) {
         int start = status.getErr().indexOf(MISSING);
-        if (start < 0) {
-            return null;
-        }
-        String path = MountLabels.normalized(status.getErr().substring(start + MISSING.length()));
-        return of(state, task).contains(path) ? path : null;
+        return start < 0 ? null : MountLabels.normalized(status.getErr().substring(start + MISSING.length()));
     }
 
     /**

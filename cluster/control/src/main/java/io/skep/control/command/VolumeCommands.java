@@ -1,10 +1,12 @@
 package io.skep.control.command;
 
+import io.skep.control.data.DataCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeAdoption;
 import io.skep.control.volume.VolumeRecords;
@@ -30,17 +32,41 @@ final class VolumeCommands {
     }
 
     CommandResult update(Transaction transaction, Instant now, UpdateVolume command) {
+        String name = command.getName();
+        boolean onlyRemembered = transaction.state().volumes().get(name) == null
+                && (DataRecords.isHostPath(name)
+                        || transaction.state().dataRecords().get(name) != null);
         switch (command.getChangeCase()) {
             case POLICY -> setPolicy(transaction, command.getPolicy());
-            case RELEASE -> release(transaction, now, command);
+            case RELEASE -> {
+                if (onlyRemembered) {
+                    DataCommands.release(transaction, now, name);
+                } else {
+                    release(transaction, now, command);
+                }
+            }
             case ADOPT -> adopt(transaction, now, command);
             case REMOVE -> {
-                VolumeRecords.requireUnused(
-                        transaction.state(),
-                        require(transaction.state(), command).getName());
-                transaction.remove(Kind.VOLUME, command.getName());
+                if (onlyRemembered) {
+                    DataCommands.forget(transaction, name, "");
+                } else {
+                    VolumeRecords.requireUnused(
+                            transaction.state(),
+                            require(transaction.state(), command).getName());
+                    transaction.remove(Kind.VOLUME, name);
+                }
             }
-            case REMOVE_COPY -> removeCopy(transaction, command);
+            case REMOVE_COPY -> {
+                if (onlyRemembered) {
+                    DataCommands.forget(
+                            transaction, name, command.getRemoveCopy().getNodeId());
+                } else {
+                    removeCopy(transaction, command);
+                }
+            }
+            case CHECK -> {
+                // The loops receive the survey of every accepted command.
+            }
             case RENAME -> {
                 return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
             }
@@ -122,6 +148,12 @@ final class VolumeCommands {
         String nodeId = command.getRemoveCopy().getNodeId();
         if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
             transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, nodeId));
+        }
+        if (!nodeId.equals(volume.getNodeId())) {
+            DataRecords.forget(
+                    transaction,
+                    volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath(),
+                    use -> use.getNodeId().equals(nodeId) && !use.getPinned());
         }
     }
 

@@ -92,6 +92,7 @@ public record StatusFinding(
         IMAGE,
         PROXY,
         CERTIFICATE,
+        DATA,
         BACKUP,
         NOTIFICATION
     }
@@ -99,8 +100,8 @@ public record StatusFinding(
     /**
      * The object that a finding is about.
      *
-     * @param type {@code node}, {@code service}, {@code stack}, {@code volume} or {@code channel}; empty for the whole
-     *     cluster
+     * @param type {@code node}, {@code service}, {@code stack}, {@code volume}, {@code path} or {@code channel}; empty
+     *     for the whole cluster
      */
     public record Subject(String type, String id, String name) {
         public static final Subject CLUSTER = new Subject("", "", "");

@@ -1,9 +1,13 @@
 package io.skep.control.explain;
 
+import io.skep.control.data.DataPlacement;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.DataMount;
+import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
@@ -18,9 +22,11 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Explains how pinned volumes affect a task, a service or a node. */
+/** Explains how pinned volumes and remembered data affect a task, a service or a node. */
 final class VolumeExplainer {
     private final ClusterState state;
     private final ClusterState visible;
@@ -35,6 +41,12 @@ final class VolumeExplainer {
     /** Returns why a task's volumes keep it pending, or null if they do not. */
     @Nullable
     Diagnosis pending(Task task) {
+        VolumeObstacle byData = DataPlacement.mayApply(state, task)
+                ? scheduler.bindObstacle(state, new NetworkGroups(state), task)
+                : null;
+        if (byData != null) {
+            return diagnosis(byData);
+        }
         VolumePlacement volumes = VolumePlacement.of(state, task);
         if (volumes.volumes().isEmpty()) {
             return null;
@@ -115,7 +127,7 @@ final class VolumeExplainer {
                         .toList());
     }
 
-    /** Adds the volumes of a service that wait for an administrator's choice while its tasks run. */
+    /** Adds the volumes and host paths of a service that wait for an administrator's choice while its tasks run. */
     void addAmbiguous(Service service, FindingCollector findings) {
         VolumeRecords.mounts(state, service).stream()
                 .map(NamedMount::name)
@@ -126,6 +138,17 @@ final class VolumeExplainer {
                         findings.add("volume " + name, Diagnosis.of(VolumeWarnings.ambiguity(visible, volume)));
                     }
                 });
+        Set<String> sources = new TreeSet<>();
+        state.tasksOfService(service.getId())
+                .forEach(task -> DataMount.of(state, task).forEach(mount -> sources.add(mount.source())));
+        for (String source : sources) {
+            for (StatusFinding finding : DataFindings.abandoned(visible, source)) {
+                if (finding.subject().id().equals(service.getId())) {
+                    findings.add(
+                            DataRecords.title(source), new Diagnosis(finding.message(), List.of(), finding.hints()));
+                }
+            }
+        }
     }
 
     /** Adds the volumes that are pinned to a node which accepts no tasks. */

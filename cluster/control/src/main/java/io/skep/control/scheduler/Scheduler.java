@@ -2,6 +2,7 @@ package io.skep.control.scheduler;
 
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
+import io.skep.control.data.DataPlacement;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkGroups;
@@ -72,7 +73,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
  * O(nodes), as does the first unschedulable task. Tasks that may have pinned volumes are placed one by one, as
  * {@link VolumePlacement} allows, and so are those that share a network namespace ({@link NetworkPlacement}) or locate
- * their bind sources ({@link BindPlacement}), which costs O(nodes) each.
+ * their bind sources ({@link BindPlacement}) or return to their data ({@link DataPlacement}), which costs O(nodes)
+ * each.
  *
  * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
  * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
@@ -225,6 +227,7 @@ public final class Scheduler implements Loop {
         }
         Event<Task> task = event.as(Kind.TASK);
         if (event.kind() == Kind.VOLUME
+                || event.kind() == Kind.DATA
                 || event.kind() == Kind.STACK_UPDATE
                 || (task != null && task.object().getVolumeClaimsCount() > 0)) {
             obstaclesChanged = true;
@@ -537,16 +540,18 @@ public final class Scheduler implements Loop {
         return obstacle != null ? obstacle : networkObstacle(rules.task(), rules.network());
     }
 
-    /** Returns why a task stays pending because of its bind mounts, or null. */
+    /** Returns why a task stays pending because of its bind mounts or its unpinned data, or null. */
     public @Nullable VolumeObstacle bindObstacle(ClusterState state, NetworkGroups groups, Task task) {
         PlacementRules rules = PlacementRules.of(state, groups, VolumePlacement.of(state, task));
         return obstacle(rules) == null ? select(state, rules).obstacle() : null;
     }
 
-    /** Applies a task's bind mounts to the nodes that everything else allows. */
+    /** Applies a task's unpinned data, and then its bind mounts, to the nodes that everything else allows. */
     private BindPlacement.Selection select(ClusterState state, PlacementRules rules) {
         Task task = rules.task();
-        if (!BindSources.applyTo(state, task)) {
+        DataPlacement data = new DataPlacement(state, task);
+        boolean locatesBinds = BindSources.applyTo(state, task);
+        if (!locatesBinds && !data.applies()) {
             return BindPlacement.Selection.ANY;
         }
         List<String> candidates = Stream.of(
@@ -563,7 +568,10 @@ public final class Scheduler implements Loop {
                 }
             });
         }
-        return rules.binds().select(candidates);
+        DataPlacement.Selection withData = data.select(candidates);
+        return locatesBinds && withData.obstacle() == null
+                ? rules.binds().select(withData.nodeIds())
+                : new BindPlacement.Selection(Set.copyOf(withData.nodeIds())::contains, withData.obstacle());
     }
 
     /** Returns why a task stays pending because it shares a network namespace, or null. */
@@ -617,6 +625,7 @@ public final class Scheduler implements Loop {
         boolean done;
         if (VolumePlacement.mayApply(transaction.state(), sample)
                 || BindSources.applyTo(transaction.state(), sample)
+                || DataPlacement.mayApply(transaction.state(), sample)
                 || StackIsolation.isRequired(transaction.state(), sample)
                 || NetworkModes.sharesNamespace(transaction.state(), sample)) {
             done = placeOneByOne(transaction, now, waitingTasks, counts);

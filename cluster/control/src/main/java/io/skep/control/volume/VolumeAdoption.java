@@ -5,6 +5,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.DataUse;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -14,7 +15,9 @@ import io.skep.wire.VolumeSurvey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -22,7 +25,8 @@ import java.util.function.Predicate;
  * Creates the record of a volume that nodes may have already.
  *
  * <p>If one node has the volume, it becomes the owner. If several do, the record lists them as ambiguous. Its tasks
- * then stay on the node where they run now; if there is no single such node, new tasks wait for an administrator.
+ * then stay on the node where they run now or a stack has last used it; if there is no single such node, new tasks wait
+ * for an administrator. For a node that could not be asked, the task history and the {@link DataRecords} stand in.
  */
 public final class VolumeAdoption {
     /** Volumes record their creation time in whole seconds, by their node's clock. */
@@ -63,6 +67,13 @@ public final class VolumeAdoption {
         Set<String> existing =
                 nodes(task -> isWriter(task) && hadContainer(task) && !surveyed.contains(task.getNodeId()));
         copies.stream().filter(copy -> !isCreatedByReader(copy)).forEach(copy -> existing.add(copy.getNodeId()));
+        Map<String, String> remembered = new TreeMap<>();
+        for (DataUse use : DataRecords.latestCopies(state, name)) {
+            if (!surveyed.contains(use.getNodeId()) || existing.contains(use.getNodeId())) {
+                remembered.put(use.getNodeId(), DataRecords.nodeName(state, use));
+            }
+        }
+        existing.addAll(remembered.keySet());
         Set<String> holders = new TreeSet<>(existing);
         holders.addAll(nodes(task -> isWriter(task) && !TaskStates.isTerminal(task)));
         holders.removeIf(nodeId -> state.nodes().get(nodeId) == null);
@@ -70,10 +81,16 @@ public final class VolumeAdoption {
             holders = nodes(task -> !TaskStates.isTerminal(task));
         }
         Set<String> candidates = inUse.isEmpty() ? holders : inUse;
+        if (inUse.isEmpty()
+                && remembered.size() == 1
+                && (holders.isEmpty() || holders.containsAll(remembered.keySet()))) {
+            // A node that was removed counts only if no other has a copy: it may have joined again under a new ID.
+            candidates = remembered.keySet();
+        }
         String owner = candidates.size() == 1 ? candidates.iterator().next() : "";
         if (!owner.isEmpty()) {
             volume.setNodeId(owner)
-                    .setNodeName(VolumeRecords.nodeName(state, owner))
+                    .setNodeName(remembered.getOrDefault(owner, VolumeRecords.nodeName(state, owner)))
                     .setData(existing.contains(owner) ? VolumeRecord.Data.ESTABLISHED : VolumeRecord.Data.NEW);
         }
         for (String nodeId : holders) {

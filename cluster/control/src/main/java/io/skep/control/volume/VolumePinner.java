@@ -11,6 +11,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
+import io.skep.wire.DataUse;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -173,6 +174,7 @@ public final class VolumePinner implements Loop {
                 // Existing local data is pinned instead, so that the label does not hide it behind an empty volume.
                 if (mount.isShared()
                         && tasks.isEmpty()
+                        && remembered(transaction.state(), mount).isEmpty()
                         && copies(mount).stream().allMatch(VolumeSurvey.Copy::getExempt)) {
                     transaction.put(
                             Kind.VOLUME,
@@ -283,6 +285,13 @@ public final class VolumePinner implements Loop {
                                 .distinct()
                                 .count()
                         <= 1;
+    }
+
+    /** Returns the remembered copies on the nodes that could not be asked. */
+    private List<DataUse> remembered(ClusterState state, NamedMount mount) {
+        return DataRecords.latestCopies(state, mount.name()).stream()
+                .filter(use -> !turn.surveys.nodeIds.contains(use.getNodeId()))
+                .toList();
     }
 
     private List<VolumeSurvey.Copy> copies(NamedMount mount) {

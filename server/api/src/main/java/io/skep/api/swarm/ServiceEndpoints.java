@@ -14,6 +14,7 @@ import io.skep.backup.mount.MountCoverage;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.command.LabelSpelling;
+import io.skep.control.data.DataPlacementWarnings;
 import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
 import io.skep.control.image.WatchedService;
@@ -220,6 +221,7 @@ public final class ServiceEndpoints {
             return List.of();
         }
         List<String> warnings = new ArrayList<>(VolumeWarnings.of(state, service));
+        warnings.addAll(DataPlacementWarnings.of(state, service));
         warnings.addAll(BackupExclusions.warnings(before, state, service));
         warnings.addAll(MountCoverage.updateWarnings(state, service));
         warnings.addAll(LabelSpelling.warnings(service.getSpec()));

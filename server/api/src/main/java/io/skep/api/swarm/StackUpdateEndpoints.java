@@ -111,6 +111,7 @@ public final class StackUpdateEndpoints {
                 .addAllNodeIds(new LinkedHashSet<>(both.getNodeIdsList()))
                 .addAllCopies(new LinkedHashSet<>(both.getCopiesList()))
                 .addAllPaths(new LinkedHashSet<>(both.getPathsList()))
+                .addAllRemembered(new LinkedHashSet<>(both.getRememberedList()))
                 .build();
     }
 

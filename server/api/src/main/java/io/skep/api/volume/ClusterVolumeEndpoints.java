@@ -59,6 +59,7 @@ public final class ClusterVolumeEndpoints {
         router.add("POST", "/skep/volumes/{name}/release", this::release);
         router.add("POST", "/skep/volumes/{name}/adopt", this::adopt);
         VolumeComparisonEndpoints.addToManager(router, clusterProvider, isAdministrator);
+        new DataEndpoints(clusterProvider).addTo(router);
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
         new VolumeRenameEndpoints(clusterProvider).addTo(router);
         new VolumeTransferEndpoints(clusterProvider).addTo(router);
@@ -168,6 +169,9 @@ public final class ClusterVolumeEndpoints {
         String name = name(call);
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord volume = state.volumes().get(name);
+        if (volume == null && state.dataRecords().get(name) != null) {
+            return DataEndpoints.release(clusterProvider, name);
+        }
         Node owner = volume == null ? null : state.nodes().get(volume.getNodeId());
         String missingOn = volume != null
                         && volume.getHostPath().isEmpty()

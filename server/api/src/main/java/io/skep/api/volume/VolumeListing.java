@@ -2,21 +2,31 @@ package io.skep.api.volume;
 
 import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.common.files.ShippedFiles;
+import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.volume.Volumes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.DataRecord;
 import io.skep.wire.LocalVolume;
+import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Joins the volume records with what the nodes have, and writes the result as JSON. */
@@ -24,11 +34,38 @@ final class VolumeListing {
     private final ClusterState state;
     private final Map<String, Inventory> inventories;
     private final Map<String, Set<String>> services;
+    private final Map<String, NavigableSet<Use>> mounts = new HashMap<>();
 
     VolumeListing(ClusterState state, Map<String, Inventory> inventories) {
         this.state = state;
         this.inventories = inventories;
         this.services = VolumeRecords.serviceNames(state);
+        for (Service service : state.services().values()) {
+            for (NamedMount mount : VolumeRecords.mounts(state, service)) {
+                add(
+                        mount.name(),
+                        new Use(
+                                DisplayFormat.serviceName(service),
+                                mount.mount().getTarget(),
+                                true));
+            }
+        }
+        for (DataRecord data : state.dataRecords().values()) {
+            if (!services.containsKey(data.getSource())) {
+                data.getUsesList()
+                        .forEach(use -> add(data.getSource(), new Use(use.getService(), use.getTarget(), false)));
+            }
+        }
+    }
+
+    /** A mount of a volume. A volume that no service mounts has its former mounts. */
+    private record Use(String service, String target, boolean inUse) {}
+
+    private void add(String name, Use use) {
+        mounts.computeIfAbsent(
+                        name,
+                        _ -> new TreeSet<>(Comparator.comparing(Use::service).thenComparing(Use::target)))
+                .add(use);
     }
 
     /** A volume on one node. Its status is listed in docs/guides/volumes.md. */
@@ -38,16 +75,45 @@ final class VolumeListing {
             String status,
             @Nullable LocalVolume local) {}
 
-    /** Returns the names of the records and of the nodes' volumes. */
-    SortedSet<String> names(boolean withAnonymous) {
-        SortedSet<String> names = new TreeSet<>();
+    /** Returns the names of the records, of the nodes' volumes, and of those that stacks have left on silent nodes. */
+    NavigableSet<String> names(boolean withAnonymous) {
+        NavigableSet<String> names = new TreeSet<>();
         state.volumes().values().forEach(volume -> names.add(volume.getName()));
+        state.dataRecords().values().stream()
+                .map(DataRecord::getSource)
+                .filter(name ->
+                        !DataRecords.isHostPath(name) && !silentHolders(name).isEmpty())
+                .forEach(names::add);
         for (Inventory inventory : inventories.values()) {
             inventory.volumes().values().stream()
                     .filter(volume -> withAnonymous || !volume.containsLabels(Volumes.ANONYMOUS))
                     .forEach(volume -> names.add(volume.getName()));
         }
         return names;
+    }
+
+    /** Returns the nodes on which a stack has used an unpinned copy of a volume, and which cannot be asked. */
+    private List<Node> silentHolders(String name) {
+        return DataRecords.uses(state, name).stream()
+                .filter(use -> !use.getPinned() && !use.getMissing())
+                .flatMap(use -> Stream.ofNullable(inventories.get(use.getNodeId())))
+                .filter(inventory -> inventory.error() != null)
+                .map(Inventory::node)
+                .distinct()
+                .toList();
+    }
+
+    private String projectPath(String name, @Nullable VolumeRecord volume) {
+        return Stream.concat(
+                        Stream.ofNullable(volume).map(VolumeRecord::getLabelsMap),
+                        inventories.values().stream()
+                                .flatMap(inventory ->
+                                        Stream.ofNullable(inventory.volumes().get(name)))
+                                .map(LocalVolume::getLabelsMap))
+                .map(labels -> ShippedFiles.projectPath(name, labels))
+                .filter(path -> !path.isEmpty())
+                .findFirst()
+                .orElse("");
     }
 
     /** Returns why the volumes of some nodes are unknown. */
@@ -66,6 +132,12 @@ final class VolumeListing {
         out.text("Name", name);
         out.text("Kind", volume == null ? "local" : volume.getKind().name().toLowerCase(Locale.ROOT));
         out.texts("Services", services.getOrDefault(name, Set.of()));
+        out.array("Mounts", mounts.getOrDefault(name, Collections.emptyNavigableSet()), (item, use) -> {
+            item.text("Service", use.service());
+            item.text("Target", use.target());
+            item.flag("InUse", use.inUse());
+        });
+        out.textOrOmit("ProjectPath", projectPath(name, volume));
         if (volume != null) {
             writeRecord(out, volume);
         }
@@ -132,6 +204,11 @@ final class VolumeListing {
                 copies.add(copy(name, nodeId, DisplayFormat.name(inventory.node()), "unpinned"));
             }
         });
+        for (Node node : silentHolders(name)) {
+            if (copies.stream().noneMatch(copy -> copy.nodeId().equals(node.getId()))) {
+                copies.add(copy(name, node.getId(), DisplayFormat.name(node), "unpinned"));
+            }
+        }
         return copies;
     }
 

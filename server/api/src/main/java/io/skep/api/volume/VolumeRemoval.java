@@ -4,6 +4,7 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One request to delete a volume, or its copy on one node.
@@ -57,7 +59,13 @@ final class VolumeRemoval {
         VolumeRecords.requireUnused(state, name);
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
-            delete(onlyHolder());
+            Node holder = onlyHolder();
+            if (holder != null) {
+                delete(holder);
+            }
+            if (state.dataRecords().get(name) != null) {
+                execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
+            }
             return;
         }
         VolumeRecords.requireNotHeld(volume);
@@ -97,8 +105,8 @@ final class VolumeRemoval {
                                 + "; remove the whole volume without --node, or release it first");
             }
         }
-        if (volume != null && VolumeRecords.hasStaleCopy(volume, node.getId())) {
-            if (volume.getHostPath().isEmpty()) {
+        if (isRemembered(node) || (volume != null && VolumeRecords.hasStaleCopy(volume, node.getId()))) {
+            if (volume == null || volume.getHostPath().isEmpty()) {
                 delete(node);
             } else {
                 warnAboutHostPath(volume);
@@ -116,13 +124,23 @@ final class VolumeRemoval {
         warnings.add("the host path " + volume.getHostPath() + " was kept; Skep deletes no source of a bind mount");
     }
 
-    private Node onlyHolder() throws InterruptedException {
+    private boolean isRemembered(Node node) {
+        return DataRecords.uses(state, name).stream()
+                .anyMatch(use -> use.getNodeId().equals(node.getId()) && !use.getPinned() && !use.getMissing());
+    }
+
+    /** Returns the node that has an unpinned volume, or null if only the cluster's memory of it is left. */
+    private @Nullable Node onlyHolder() throws InterruptedException {
         List<Node> holders = nodes.list(state.nodes().values(), List.of(name)).values().stream()
-                .filter(inventory -> inventory.volumes().containsKey(name))
+                .filter(inventory -> inventory.volumes().containsKey(name)
+                        || (inventory.error() != null && isRemembered(inventory.node())))
                 .map(Inventory::node)
                 .toList();
         if (holders.isEmpty()) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            if (state.dataRecords().get(name) == null) {
+                throw ClusterVolumeEndpoints.notFound(name);
+            }
+            return null;
         }
         if (holders.size() > 1) {
             throw new ApiException(

@@ -5,6 +5,8 @@ import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataMount;
+import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
@@ -59,11 +61,13 @@ public final class VolumeSurveyor {
         }
     }
 
-    /** Surveys the volumes that a service's new spec pins, and the bind sources that it locates. */
+    /** Surveys the volumes that a service's new spec pins, the bind sources that it locates, and its earlier data. */
     public Result forService(String serviceId, ServiceSpec spec) throws InterruptedException {
         Service service = Service.newBuilder().setId(serviceId).setSpec(spec).build();
         Set<String> paths = BindSources.relevantTo(spec);
-        if (paths.isEmpty() && NamedMount.of(service, 1).isEmpty()) {
+        if (paths.isEmpty()
+                && NamedMount.of(service, 1).isEmpty()
+                && DataMount.of(service, 1).isEmpty()) {
             return Result.NONE;
         }
         ClusterAccess cluster = clusterProvider.cluster();
@@ -73,8 +77,29 @@ public final class VolumeSurveyor {
         return new Result(
                 volumes.survey().toBuilder()
                         .addAllPaths(NodePaths.survey(cluster, state.nodes().values(), paths))
+                        .addAllRemembered(
+                                DataSurveyor.ask(cluster, state.nodes().values(), unusedData(state, service)))
                         .build(),
                 volumes.gaps());
+    }
+
+    /** Returns the remembered, unpinned data that a service is about to use again. */
+    private static Set<String> unusedData(ClusterState state, Service service) {
+        Set<String> sources = new TreeSet<>();
+        List<DataMount> first = DataMount.of(service, 1);
+        long slots = first.stream().allMatch(mount -> mount.slot() == 0)
+                ? 1
+                : Math.clamp(service.getSpec().getReplicated().getReplicas(), 1, SLOTS_MAX);
+        for (long slot = 1; slot <= slots; slot++) {
+            for (DataMount mount : DataMount.of(service, slot)) {
+                if (DataRecords.uses(state, mount.source()).stream()
+                        .anyMatch(use ->
+                                DataRecords.isLatestCopy(use) && !DataRecords.isActive(use) && !use.getPinned())) {
+                    sources.add(mount.source());
+                }
+            }
+        }
+        return sources;
     }
 
     /** Returns whether a node reports that it has the data of a volume, or the host path of a bind's record. */

@@ -112,9 +112,9 @@ class PinnedVolumeFaultsTest {
         manager.skep("volume", "adopt", "a-data", "--node", "pin2").expect();
         assertThat(volumes())
                 .containsExactly(
-                        "a-data pinned pin2 current SIZE a -",
-                        "a-data pinned pin1 stale SIZE - -",
-                        "b-data pinned pin3 current - b -");
+                        "a-data pinned pin2 current SIZE a - /data",
+                        "a-data pinned pin1 stale SIZE - - /data",
+                        "b-data pinned pin3 current - b - /data");
 
         skep.docker("volume", "rm", "b-data").expect();
         manager.skep("volume", "rm", "a-data", "--node", "pin1").expect();
@@ -242,7 +242,7 @@ class PinnedVolumeFaultsTest {
 
         manager.docker("service", "scale", "--detach", "a=1").expect();
         awaitError("a", "pinned volume a-data is missing on this node");
-        assertThat(volumes()).contains("a-data pinned pin2 missing - a -");
+        assertThat(volumes()).contains("a-data pinned pin2 missing - a - /data");
 
         assertThat(manager.skep("volume", "release", "a-data").expect()).doesNotContain("pin2 keeps a stale copy");
         assertThat(onSkep.awaitWrite(manager)).isEqualTo(skep);

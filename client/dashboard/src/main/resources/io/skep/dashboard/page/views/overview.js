@@ -22,8 +22,9 @@ let showAllFindings = false;
 
 /** @param {Api.Status} status */
 function attention({ Findings, Notices = [], More = 0 }) {
-  if (Findings.length === 0 && Notices.length > 0) {
-    return notice('warning', h('b', {}, `No backup protects ${plural(Notices.length, 'mount')}.`), ' ', link('List the mounts', 'volumes'));
+  const unprotected = Notices.filter(({ Kind }) => Kind === 'backup');
+  if (Findings.length === 0 && unprotected.length > 0) {
+    return notice('warning', h('b', {}, `No backup protects ${plural(unprotected.length, 'mount')}.`), ' ', link('List the mounts', 'volumes'));
   }
   if (Findings.length === 0) {
     return cluster.loaded && !cluster.error && notice('ok', h('b', {}, 'Nothing needs attention.'));

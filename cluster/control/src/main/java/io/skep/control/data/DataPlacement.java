@@ -1,0 +1,212 @@
+package io.skep.control.data;
+
+import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.bind.BindSources;
+import io.skep.control.model.Constraints;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataMount;
+import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumeObstacle.Choice;
+import io.skep.store.ClusterState;
+import io.skep.wire.DataUse;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Task;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings a task back to the node that has its unpinned data, and explains why it stays pending.
+ *
+ * <p>While that node can run the task, the task goes there. Otherwise a service that is running fails over, as in
+ * Docker Swarm, and {@link DataRecorder} notes the abandoned copy. A service that is being deployed, or scaled up from
+ * zero, has no availability to lose, so it waits. A constraint that excludes the node counts as a request to leave the
+ * data.
+ *
+ * <p>Replicas with data on each node return to those nodes only when they are deployed, and wait only if none of the
+ * nodes is available.
+ */
+public final class DataPlacement {
+    private final ClusterState state;
+    private final Task task;
+    private final List<Location> locations = new ArrayList<>();
+
+    /**
+     * The copies of one source that a task may use.
+     *
+     * @param resumed whether the service has not used any of them since it was deployed
+     */
+    private record Location(String source, List<DataUse> copies, boolean perNode, boolean resumed) {}
+
+    /** The IDs of the eligible nodes, or the reason why the task waits. */
+    public record Selection(List<String> nodeIds, @Nullable VolumeObstacle obstacle) {}
+
+    public DataPlacement(ClusterState state, Task task) {
+        this.state = state;
+        this.task = task;
+        if (!mayApply(state, task)) {
+            return;
+        }
+        for (DataMount mount : DataMount.of(state, task)) {
+            List<DataUse> copies = DataRecords.copiesFor(state, mount);
+            boolean resumed = copies.stream().noneMatch(DataRecords::isActive);
+            // Once all replicas have started, they are spread as if they had no data.
+            if (!mount.perNode() || !copies.stream().allMatch(DataRecords::isActive)) {
+                add(mount.source(), copies, mount.perNode(), resumed);
+            }
+        }
+        // Otherwise this task would draw the services that have to run beside it away from their data.
+        for (String path :
+                BindSources.listed(task.getServiceAnnotations().getLabelsMap(), SkepLabel.BINDS_NEAR.key())) {
+            List<DataUse> copies = DataRecords.latestCopies(state, path);
+            if (copies.stream().noneMatch(DataRecords::isActive)) {
+                add(path, copies, false, true);
+            }
+        }
+    }
+
+    private void add(String source, List<DataUse> copies, boolean perNode, boolean resumed) {
+        List<DataUse> allowed = copies.stream()
+                .filter(use -> DataRecords.pinning(state, source, use) == null && !isExcluded(use))
+                .toList();
+        if (!allowed.isEmpty()) {
+            locations.add(new Location(source, allowed, perNode, resumed));
+        }
+    }
+
+    private boolean isExcluded(DataUse use) {
+        Node node = state.nodes().get(use.getNodeId());
+        return node != null && !Constraints.match(Constraints.of(task.getSpec().getPlacement()), node);
+    }
+
+    /** Returns whether remembered data may decide where a task, or another slot of its service, runs. */
+    public static boolean mayApply(ClusterState state, Task task) {
+        return state.dataRecords().size() > 0
+                && task.getNodeId().isEmpty()
+                && (DataMount.mayHaveAny(task)
+                        || task.getServiceAnnotations().containsLabels(SkepLabel.BINDS_NEAR.key()));
+    }
+
+    public boolean applies() {
+        return !locations.isEmpty();
+    }
+
+    /** Selects among the nodes that could run the task apart from its data. */
+    public Selection select(List<String> candidateIds) {
+        List<String> chosen = candidateIds;
+        for (Location location : locations) {
+            List<String> withData = withCopy(chosen, location, use -> !location.perNode() || !hasTaskOn(use, true));
+            if (!withData.isEmpty()) {
+                chosen = withData;
+            } else if (waits(location, chosen)) {
+                return new Selection(List.of(), obstacle(location));
+            }
+        }
+        return new Selection(chosen, null);
+    }
+
+    private static List<String> withCopy(List<String> nodeIds, Location location, Predicate<DataUse> wanted) {
+        Set<String> holders = location.copies().stream()
+                .filter(wanted)
+                .map(DataUse::getNodeId)
+                .collect(Collectors.toSet());
+        return nodeIds.stream().filter(holders::contains).toList();
+    }
+
+    private boolean waits(Location location, List<String> candidateIds) {
+        if (location.perNode()) {
+            return location.resumed()
+                    && withCopy(candidateIds, location, _ -> true).isEmpty()
+                    && location.copies().stream().noneMatch(use -> hasTaskOn(use, true));
+        }
+        return location.resumed() || location.copies().stream().anyMatch(this::isAboutToBeFree);
+    }
+
+    /** The node is reconnecting, or the previous task still holds a port or memory there. */
+    private boolean isAboutToBeFree(DataUse use) {
+        Node node = state.nodes().get(use.getNodeId());
+        return node != null
+                && !TaskStates.evictsTasks(node)
+                && node.getSpec().getAvailability() == Availability.ACTIVE
+                && (node.getStatus().getState() != NodeStatus.State.READY || hasTaskOn(use, false));
+    }
+
+    private boolean hasTaskOn(DataUse use, boolean desired) {
+        return state.tasksOfNode(use.getNodeId()).stream()
+                .anyMatch(other -> other.getServiceId().equals(task.getServiceId())
+                        && TaskStates.isDesired(other) == desired
+                        && !TaskStates.isStopped(state, other));
+    }
+
+    /** Returns why the task waits for a node that is down, drained, paused or removed, or null. */
+    @Nullable
+    VolumeObstacle unavailableNode() {
+        return locations.stream()
+                .filter(location -> location.resumed()
+                        && location.copies().stream().allMatch(use -> unavailability(state, use) != null))
+                .findFirst()
+                .map(this::obstacle)
+                .orElse(null);
+    }
+
+    /** Completes "node NAME, which ...", or returns null if the node of a use accepts tasks. */
+    static @Nullable String unavailability(ClusterState state, DataUse use) {
+        Node node = state.nodes().get(use.getNodeId());
+        if (node == null) {
+            return "was removed from the swarm";
+        } else if (node.getStatus().getState() != NodeStatus.State.READY) {
+            return node.getStatus().getState() == NodeStatus.State.DOWN ? "is down" : "has not reconnected yet";
+        }
+        return switch (node.getSpec().getAvailability()) {
+            case DRAIN -> "is drained";
+            case PAUSE -> "is paused";
+            default -> null;
+        };
+    }
+
+    private VolumeObstacle obstacle(Location location) {
+        DataUse use = location.copies().getLast();
+        String name = DataRecords.nodeName(state, use);
+        String cause = DataRecords.title(location.source()) + " has its data on node " + name + ", which ";
+        String unavailability = unavailability(state, use);
+        if (!location.resumed()) {
+            return new VolumeObstacle(
+                    cause + (unavailability == null ? "is still stopping the previous task" : unavailability),
+                    List.of());
+        }
+        Node node = state.nodes().get(use.getNodeId());
+        Choice first;
+        if (node == null) {
+            first = DataRecords.isHostPath(location.source())
+                    ? new Choice("join that host again or copy the data to a node, before the next command", "")
+                    : new Choice(
+                            "join that host again and use its copy",
+                            "skep volume adopt " + location.source() + " --node NODE");
+        } else if (node.getStatus().getState() != NodeStatus.State.READY) {
+            first = new Choice("wait for the node", "");
+        } else if (unavailability != null) {
+            first = new Choice(
+                    "activate the node", "docker node update --availability active " + ShellWords.quote(name));
+        } else {
+            first = new Choice("make room there, and check the task's ports and other mounts", "");
+        }
+        // One command names all that ties the task to this node.
+        String sources = locations.stream()
+                .filter(other -> other.resumed()
+                        && other.copies().stream()
+                                .anyMatch(copy -> copy.getNodeId().equals(use.getNodeId())))
+                .map(other -> ShellWords.quote(other.source()))
+                .distinct()
+                .collect(Collectors.joining(" "));
+        return new VolumeObstacle(
+                cause + (unavailability == null ? "cannot run this task" : unavailability),
+                List.of(first, new Choice("start without that data", "skep volume release " + sources)));
+    }
+}

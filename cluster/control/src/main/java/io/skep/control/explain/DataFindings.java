@@ -1,0 +1,227 @@
+package io.skep.control.explain;
+
+import io.skep.common.MountLabels;
+import io.skep.common.ShellWords;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.volume.DataMount;
+import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.DataRecord;
+import io.skep.wire.DataUse;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports a service that has failed over without its data, and gives notice of data that no service uses and of second
+ * copies. At most {@value #FINDINGS_MAX} of each severity.
+ */
+public final class DataFindings {
+    private static final int FINDINGS_MAX = 100;
+
+    private final ClusterState state;
+    private final ClusterState visible;
+    private final List<StatusFinding> notices = new ArrayList<>();
+
+    private DataFindings(ClusterState state, ClusterState visible) {
+        this.state = state;
+        this.visible = visible;
+    }
+
+    /** Returns the findings and notices about the data in {@code visible}, the caller's view of the state. */
+    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
+        Set<String> sources = new TreeSet<>();
+        visible.dataRecords().values().forEach(data -> sources.add(data.getSource()));
+        visible.volumes().values().forEach(volume -> sources.add(volume.getName()));
+        if (sources.isEmpty()) {
+            return List.of();
+        }
+        DataFindings findings = new DataFindings(state, visible);
+        Set<String> mounted = mounted(state);
+        for (String source : sources) {
+            if (findings.notices.size() >= FINDINGS_MAX) {
+                break;
+            } else if (mounted.contains(source)) {
+                findings.addSecondCopies(source);
+            } else {
+                findings.addUnused(source);
+            }
+        }
+        return Stream.concat(
+                        sources.stream()
+                                .flatMap(source -> abandoned(visible, source).stream())
+                                .limit(FINDINGS_MAX),
+                        findings.notices.stream().limit(FINDINGS_MAX))
+                .toList();
+    }
+
+    /** Returns the volumes and host paths that any service mounts, also read-only or without tasks. */
+    private static Set<String> mounted(ClusterState state) {
+        Set<String> sources = new HashSet<>(VolumeRecords.serviceNames(state).keySet());
+        for (Service service : state.services().values()) {
+            DataMount.of(service, 1).forEach(mount -> sources.add(mount.source()));
+            for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
+                if (mount.getType() == Mount.Type.BIND) {
+                    sources.add(MountLabels.normalized(mount.getSource()));
+                }
+            }
+        }
+        return sources;
+    }
+
+    /** Returns a warning for each copy of a source that a running service has left although nobody asked for that. */
+    static List<StatusFinding> abandoned(ClusterState visible, String source) {
+        List<StatusFinding> findings = new ArrayList<>();
+        for (DataUse left : DataRecords.uses(visible, source)) {
+            DataUse current = left.getState() == DataUse.State.ABANDONED ? successor(visible, source, left) : null;
+            Service service = current == null ? null : visible.services().get(current.getServiceId());
+            if (current != null && service != null) {
+                String node = DataRecords.nodeName(visible, left);
+                findings.add(new StatusFinding(
+                                Severity.WARNING,
+                                Category.DATA,
+                                Subject.of(service),
+                                "runs on node " + DataRecords.nodeName(visible, current) + " without the data that "
+                                        + left.getTarget() + " had on node " + node,
+                                List.of(DataRecords.title(source) + " is not pinned, so each node has its own"),
+                                List.of(
+                                        useCopy(source, left.getService(), node),
+                                        new Hint(
+                                                "or go on without it",
+                                                "skep volume release " + ShellWords.quote(source))))
+                        .withKey(source + " " + left.getNodeId()));
+            }
+        }
+        return findings;
+    }
+
+    /** Returns the use by which the same mount now uses another node's copy, or null. */
+    private static @Nullable DataUse successor(ClusterState visible, String source, DataUse left) {
+        return DataRecords.uses(visible, source).stream()
+                .filter(use ->
+                        DataRecords.isActive(use) && DataMount.Key.of(use).equals(DataMount.Key.of(left)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static Hint useCopy(String source, String service, String node) {
+        return new Hint(
+                "return to the copy on " + node + ", without the writes made since",
+                DataRecords.isHostPath(source)
+                        ? "docker service update --constraint-add " + ShellWords.quote("node.hostname==" + node) + " "
+                                + ShellWords.quote(service)
+                        : "skep volume adopt " + source + " --node " + ShellWords.quote(node));
+    }
+
+    private void addSecondCopies(String source) {
+        VolumeRecord volume = visible.volumes().get(source);
+        Set<String> reported = new HashSet<>();
+        if (volume != null) {
+            reported.add(volume.getNodeId());
+            for (StaleCopy copy : volume.getStaleCopiesList()) {
+                // The copy that a move has left behind expires by itself.
+                if (reported.add(copy.getNodeId()) && !copy.hasExpiresAt()) {
+                    addSecondCopy(source, "", copy.getNodeId());
+                }
+            }
+        }
+        List<DataUse> uses = DataRecords.uses(visible, source);
+        uses.stream().filter(DataRecords::isLatestCopy).forEach(use -> reported.add(use.getNodeId()));
+        for (DataUse use : uses) {
+            VolumeRecord pinning = DataRecords.pinning(state, source, use);
+            if (use.getState() == DataUse.State.RELEASED
+                    && successor(visible, source, use) != null
+                    && (pinning == null || !VolumeRecords.hasStaleCopy(pinning, use.getNodeId()))
+                    && reported.add(use.getNodeId())) {
+                addSecondCopy(source, use.getService(), use.getNodeId());
+            }
+        }
+    }
+
+    private void addSecondCopy(String source, String service, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        if (node == null || node.getStatus().getState() != NodeStatus.State.READY) {
+            return;
+        }
+        String name = VolumeRecords.nodeName(state, nodeId);
+        addNotice(
+                source,
+                nodeId,
+                "node " + name + " has a second copy, which no task uses",
+                useCopy(source, service, name),
+                remove(source, " --node " + ShellWords.quote(name)));
+    }
+
+    private void addUnused(String source) {
+        VolumeRecord volume = visible.volumes().get(source);
+        List<DataUse> uses = DataRecords.uses(visible, source).stream()
+                .filter(use -> !use.getMissing())
+                .toList();
+        Set<String> nodes = new TreeSet<>();
+        if (volume != null) {
+            // The record of a backed-up bind is reported by its path.
+            if (volume.hasHold() || state.dataRecords().get(volume.getHostPath()) != null) {
+                return;
+            }
+            if (volume.getData() != VolumeRecord.Data.NEW || volume.getStaleCopiesCount() > 0) {
+                nodes.addAll(VolumeRecords.holderNames(state, volume));
+            }
+        }
+        uses.stream()
+                .filter(use -> volume == null || !use.getPinned())
+                .forEach(use -> nodes.add(DataRecords.nodeName(state, use)));
+        if (nodes.isEmpty()) {
+            return;
+        }
+        DataUse last = uses.isEmpty() ? null : uses.getLast();
+        DataRecord data = visible.dataRecords().get(source);
+        boolean shared =
+                (data != null && data.getShared()) || (volume != null && volume.getKind() == VolumeRecord.Kind.SHARED);
+        // Unpinned copies are deleted one at a time.
+        boolean byNode = volume == null && !DataRecords.isHostPath(source) && nodes.size() > 1;
+        addNotice(
+                source,
+                "",
+                "no service uses its data" + (shared ? "" : " on " + names(nodes))
+                        + (last == null ? "" : ", which was " + last.getTarget() + " of " + last.getService()),
+                DataRecords.isHostPath(source) || volume == null
+                        ? new Hint("to keep using it, deploy a service that mounts it", "")
+                        : new Hint(
+                                "to keep it, deploy a service that mounts it, or copy it to this computer",
+                                "skep volume export " + source + " DIRECTORY"),
+                remove(source, byNode ? " --node NODE" : ""));
+    }
+
+    private static String names(Set<String> nodes) {
+        return nodes.size() > 3
+                ? nodes.size() + " nodes"
+                : (nodes.size() == 1 ? "node " : "nodes ") + String.join(", ", nodes);
+    }
+
+    private static Hint remove(String source, String options) {
+        return new Hint(
+                DataRecords.isHostPath(source) ? "or forget it, which keeps the files" : "or delete it",
+                "skep volume rm " + ShellWords.quote(source) + options);
+    }
+
+    private void addNotice(String source, String key, String message, Hint... hints) {
+        Subject subject = new Subject(DataRecords.isHostPath(source) ? "path" : "volume", source, source);
+        notices.add(new StatusFinding(Severity.NOTICE, Category.DATA, subject, message, hints)
+                .withKey(key)
+                .silent());
+    }
+}

@@ -9,7 +9,6 @@ import io.skep.e2e.storage.DataFaults.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 final class DataCampaign {
     private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(4);
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(500);
     private static final int FAULT_SECONDS_MIN = 15;
     private static final int FAULT_SECONDS_MAX = 55;
 
@@ -58,13 +58,13 @@ final class DataCampaign {
             Path directory = Files.createDirectories(Path.of(arguments[2], "managers-" + managers));
             try (Lab lab = new Lab("dataf")) {
                 LedgerCluster cluster = LedgerCluster.form(lab, managers);
-                try (LedgerClient client = new LedgerClient(lab.hosts())) {
+                cluster.deployWithBackups();
+                List<LedgerEntrance> ports =
+                        lab.hosts().stream().map(LedgerEntrance::publishedPort).toList();
+                try (LedgerClient client = new LedgerClient(ports, WRITE_INTERVAL)) {
                     findings.addAll(new DataCampaign(cluster, client, new Random(seed * 4 + managers)).run(each));
                 }
-                for (LabHost host : lab.hosts()) {
-                    Files.copy(
-                            host.log(), directory.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
-                }
+                cluster.saveLogs(directory);
             }
         }
         log(findings.size() + " findings; the logs are in " + arguments[2]);
@@ -128,14 +128,10 @@ final class DataCampaign {
                         + manager.docker("stack", "ps", "--no-trunc", "ledger").out());
     }
 
-    /** Three power losses of one host count as a crash loop for ten minutes, although all tasks run again. */
     private static boolean isRecovered(Shell.Result status) {
-        List<String> problems = status.out()
-                .lines()
-                .filter(line -> line.startsWith("CRITICAL") || line.startsWith("WARNING"))
-                .toList();
+        List<String> problems = LedgerCluster.findings(status);
         return status.status() == 0
-                || (!problems.isEmpty() && problems.stream().allMatch(line -> line.endsWith("but they keep failing")));
+                || (!problems.isEmpty() && problems.stream().allMatch(LedgerCluster::isAboutPastFailures));
     }
 
     private void checkOutage() {
@@ -179,7 +175,7 @@ final class DataCampaign {
         log("FOUND: " + finding);
     }
 
-    private static void log(String line) {
+    static void log(String line) {
         System.out.println(Instant.now().toString().substring(11, 19) + " " + line);
     }
 }

@@ -1,19 +1,16 @@
 package io.skep.e2e.storage;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
-import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,91 +18,93 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes numbered rows to the application in {@code apps/ledger} through all hosts, and knows which it acknowledged.
+ * Writes numbered rows to the application in {@code apps/ledger} at all its entrances, and knows which it acknowledged.
  */
 final class LedgerClient implements AutoCloseable {
-    private static final int PORT = 8083;
-    private static final int TIMEOUT_MILLIS = 4000;
-    private static final int WRITE_INTERVAL_MILLIS = 500;
-
-    private final List<LabHost> hosts;
+    private final List<LedgerEntrance> entrances;
+    private final Duration writeInterval;
     private final ScheduledExecutorService writers;
     private final AtomicLong lastRow = new AtomicLong();
     private final NavigableSet<Long> acknowledged = new ConcurrentSkipListSet<>();
     private Optional<Set<Long>> restored = Optional.empty();
-    private volatile long answeredNanos = System.nanoTime();
 
-    LedgerClient(List<LabHost> hosts) {
-        this.hosts = hosts;
-        this.writers = Executors.newScheduledThreadPool(hosts.size());
+    /** When each entrance was sent the last row that it acknowledged. */
+    private final Map<LedgerEntrance, Long> answeredNanos = new ConcurrentHashMap<>();
+
+    private volatile long anyAnsweredNanos = System.nanoTime();
+
+    LedgerClient(List<LedgerEntrance> entrances, Duration writeInterval) {
+        this.entrances = entrances;
+        this.writeInterval = writeInterval;
+        this.writers = Executors.newScheduledThreadPool(entrances.size());
     }
 
-    /** Creates the table. Only this call does, so a database that starts empty stops answering. */
+    /** Creates the table, and starts to write. */
     void start() {
         Await.until(
-                "the table is created",
-                LabSwarm.SOON,
-                () -> send(hosts.getFirst(), "PUT", "").isPresent(),
-                () -> "no response");
-        answeredNanos = System.nanoTime();
-        for (LabHost host : hosts) {
-            var _ = writers.scheduleWithFixedDelay(() -> write(host), 0, WRITE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                "the table is created", LabSwarm.SOON, () -> createTable(entrances.getFirst()), () -> "no response");
+        anyAnsweredNanos = System.nanoTime();
+        for (LedgerEntrance entrance : entrances) {
+            answeredNanos.put(entrance, anyAnsweredNanos);
+            var _ = writers.scheduleWithFixedDelay(
+                    () -> write(entrance), 0, writeInterval.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    private void write(LabHost host) {
+    /** Without this call, a database that starts empty acknowledges nothing. */
+    boolean createTable(LedgerEntrance entrance) {
+        return entrance.send("PUT", "").isPresent();
+    }
+
+    private void write(LedgerEntrance entrance) {
         long row = lastRow.incrementAndGet();
-        if (send(host, "PUT", String.valueOf(row)).isPresent()) {
+        long sentNanos = System.nanoTime();
+        if (entrance.send("PUT", String.valueOf(row)).isPresent()) {
             acknowledged.add(row);
-            answeredNanos = System.nanoTime();
+            answeredNanos.put(entrance, sentNanos);
+            anyAnsweredNanos = System.nanoTime();
         }
     }
 
-    /** Returns the time since any host acknowledged a row. */
+    List<LedgerEntrance> entrances() {
+        return entrances;
+    }
+
+    /** Returns the time since any entrance acknowledged a row. */
     Duration silence() {
-        return Duration.ofNanos(System.nanoTime() - answeredNanos);
+        return Duration.ofNanos(System.nanoTime() - anyAnsweredNanos);
+    }
+
+    /** Returns the age of the last row that an entrance acknowledged. */
+    Duration silence(LedgerEntrance entrance) {
+        return Duration.ofNanos(System.nanoTime() - Objects.requireNonNull(answeredNanos.get(entrance)));
     }
 
     Set<Long> acknowledged() {
         return Set.copyOf(acknowledged);
     }
 
-    /** Lets the next call of {@link #missing} accept the loss of the rows that a restored backup lacks. */
-    void giveUpAllBut(Set<Long> backedUp) {
-        restored = Optional.of(backedUp);
+    /** Lets the next call of {@link #missing} accept the loss of other rows, such as those that a backup lacks. */
+    void giveUpAllBut(Set<Long> kept) {
+        restored = Optional.of(kept);
     }
 
-    /** Returns the acknowledged rows that the database lacks, or empty if no host answers. */
+    /** Returns the acknowledged rows that the database lacks, or empty if no entrance answers. */
     Optional<NavigableSet<Long>> missing() {
+        return entrances.stream()
+                .flatMap(entrance -> missing(entrance).stream())
+                .findFirst();
+    }
+
+    /** Returns the acknowledged rows that an entrance does not serve, or empty if it does not answer. */
+    Optional<NavigableSet<Long>> missing(LedgerEntrance entrance) {
         restored.ifPresent(acknowledged::retainAll);
         restored = Optional.empty();
         NavigableSet<Long> missing = new TreeSet<>(acknowledged);
-        return hosts.stream()
-                .flatMap(host -> send(host, "GET", "").stream())
-                .findFirst()
-                .map(rows -> {
-                    rows.lines().map(Long::valueOf).forEach(missing::remove);
-                    return missing;
-                });
-    }
-
-    private static Optional<String> send(LabHost host, String method, String path) {
-        try {
-            HttpURLConnection connection =
-                    (HttpURLConnection) URI.create("http://" + host.address() + ":" + PORT + "/" + path)
-                            .toURL()
-                            .openConnection(Proxy.NO_PROXY);
-            try {
-                connection.setConnectTimeout(TIMEOUT_MILLIS);
-                connection.setReadTimeout(TIMEOUT_MILLIS);
-                connection.setRequestMethod(method);
-                return Optional.of(new String(connection.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
-            } finally {
-                connection.disconnect();
-            }
-        } catch (IOException e) {
-            return Optional.empty();
-        }
+        return entrance.send("GET", "").map(rows -> {
+            rows.lines().map(Long::valueOf).forEach(missing::remove);
+            return missing;
+        });
     }
 
     @Override

@@ -14,12 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Three hosts with their own disks and clocks, which run {@code apps/ledger} and have a backup repository. */
+/** Three hosts with their own disks and clocks, which have the images of {@code apps/ledger}. */
 final class LedgerCluster {
     static final String VOLUME = "ledger_data";
 
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
     private static final Path APPS = HOME.resolve("testing/e2e/src/test/data/apps");
+    static final Path APPLICATION = APPS.resolve("ledger");
     private static final Duration SETUP_TIMEOUT = Duration.ofMinutes(10);
 
     private final Lab lab;
@@ -50,11 +51,11 @@ final class LedgerCluster {
                 cluster.swarm.join(host, i <= managers ? "manager" : "worker");
             }
         }
-        cluster.deploy();
+        cluster.loadImages();
         return cluster;
     }
 
-    private void deploy() {
+    private void loadImages() {
         for (String image : List.of("postgres", "python")) {
             String archive = lab.state().resolve(image + ".tar").toString();
             Shell.run(SETUP_TIMEOUT, Map.of(), List.of(APPS + "/make-image", image, archive))
@@ -66,8 +67,12 @@ final class LedgerCluster {
                         .expect();
             });
         }
+    }
+
+    /** Deploys the application with a pinned volume, and gives the cluster a backup repository. */
+    void deployWithBackups() {
         LabHost first = lab.host(1);
-        first.skep("stack", "deploy", "--resolve-image=never", "-c", APPS + "/ledger/compose.yaml", "ledger")
+        first.skep("stack", "deploy", "--resolve-image=never", "-c", APPLICATION + "/compose.yaml", "ledger")
                 .expect();
         write(password(), "correct horse battery");
         first.skep(
@@ -87,6 +92,26 @@ final class LedgerCluster {
 
     List<LabHost> managers() {
         return swarm.managers();
+    }
+
+    /** Copies the daemons' logs into a directory. */
+    void saveLogs(Path directory) throws IOException {
+        for (LabHost host : lab.hosts()) {
+            Files.copy(host.log(), directory.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    /** Returns the first line of each finding of {@code skep status}. */
+    static List<String> findings(Shell.Result status) {
+        return status.out()
+                .lines()
+                .filter(line -> line.startsWith("CRITICAL") || line.startsWith("WARNING"))
+                .toList();
+    }
+
+    /** Three failures count as a crash loop for ten minutes, although all tasks run again. */
+    static boolean isAboutPastFailures(String finding) {
+        return finding.endsWith("but they keep failing");
     }
 
     Path password() {

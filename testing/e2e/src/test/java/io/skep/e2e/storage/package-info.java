@@ -1,4 +1,4 @@
-/** Pinned and shared volumes, backups, and the campaign of {@code bin/data-faults}. */
+/** Pinned and shared volumes, backups, and the campaigns of {@code bin/data-faults} and {@code bin/owner-faults}. */
 @NullMarked
 package io.skep.e2e.storage;
 

@@ -22,28 +22,6 @@ import java.util.stream.Stream;
 final class LedgerOwner {
     static final String STACK = "ledger";
 
-    /** Both deploy commands accept it. It has no label about data. */
-    private static final String COMPOSE_FILE = """
-            version: "3.8"
-            services:
-              web:
-                image: python:1
-                command: gunicorn --bind :8000 --threads 4 --worker-tmp-dir /dev/shm web:app
-                working_dir: /app
-                environment: {REVISION: "%1$d", PYTHONDONTWRITEBYTECODE: "1"}
-                volumes: ["./app:/app:ro"]
-                ports: ["%3$d:8000"]
-                deploy:
-                  labels: {io.skep.proxy.host: %4$s, io.skep.proxy.port: "8000"}
-              database:
-                image: postgres:1
-                environment: {REVISION: "%1$d", POSTGRES_USER: ledger, POSTGRES_PASSWORD: example, POSTGRES_DB: ledger}
-                volumes: ["%2$s:/var/lib/postgresql/data"]
-                healthcheck: {test: pg_isready -h localhost -U ledger, interval: 2s, retries: 30}
-            volumes:
-              %2$s: {}
-            """;
-
     private final LedgerCluster cluster;
     private final Consumer<String> log;
     private final Path file;
@@ -80,10 +58,34 @@ final class LedgerOwner {
     void useVolume(String key) {
         volume = key;
         try {
-            Files.writeString(file, COMPOSE_FILE.formatted(++revision, key, LedgerEntrance.PORT, LedgerEntrance.NAME));
+            Files.writeString(file, composeFile(++revision, key));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Both deploy commands accept it. It has no label about data. */
+    private static String composeFile(int revision, String volume) {
+        return """
+                version: "3.8"
+                services:
+                  web:
+                    image: python:1
+                    command: gunicorn --bind :8000 --threads 4 --worker-tmp-dir /dev/shm web:app
+                    working_dir: /app
+                    environment: {REVISION: "%1$d", PYTHONDONTWRITEBYTECODE: "1"}
+                    volumes: ["./app:/app:ro"]
+                    ports: ["%3$d:8000"]
+                    deploy:
+                      labels: {io.skep.proxy.host: %4$s, io.skep.proxy.port: "8000"}
+                  database:
+                    image: postgres:1
+                    environment: {REVISION: "%1$d", POSTGRES_USER: ledger, POSTGRES_PASSWORD: example, POSTGRES_DB: ledger}
+                    volumes: ["%2$s:/var/lib/postgresql/data"]
+                    healthcheck: {test: pg_isready -h localhost -U ledger, interval: 2s, retries: 30}
+                volumes:
+                  %2$s: {}
+                """.formatted(revision, volume, LedgerEntrance.PORT, LedgerEntrance.NAME);
     }
 
     Shell.Result diff() {

@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 
 /** The commands of each {@link OwnerAction}. */
 final class OwnerSteps {
-    private static final Pattern RENAME_ADVICE = Pattern.compile("skep (volume rename [^\"\\n]+)");
-    private static final Runnable NOTHING = () -> {};
+    private static final Pattern RENAME_ADVICE = Pattern.compile("skep (volume rename [\\w.-]+ [\\w.-]*\\w)");
 
     private final LedgerCluster cluster;
     private final LedgerOwner owner;
@@ -35,6 +34,14 @@ final class OwnerSteps {
      * @param undo what the owner does once the outage is reported, or the application answers
      */
     record Steps(Runnable begin, Optional<Supplier<Shell.Result>> finish, Runnable undo) {
+        Steps(Runnable begin) {
+            this(begin, () -> {});
+        }
+
+        Steps(Runnable begin, Optional<Supplier<Shell.Result>> finish) {
+            this(begin, finish, () -> {});
+        }
+
         Steps(Runnable begin, Runnable undo) {
             this(begin, Optional.empty(), undo);
         }
@@ -51,56 +58,45 @@ final class OwnerSteps {
         Supplier<Shell.Result> deploy =
                 action.variant().equals("docker") ? owner::deployWithDocker : owner::deployWithSkep;
         return switch (action.kind()) {
-            case RESTART -> new Steps(each(containers, "restart"), NOTHING);
-            case STOP -> new Steps(each(containers, "stop"), NOTHING);
-            case KILL -> new Steps(each(containers, "kill"), NOTHING);
-            case REMOVE_CONTAINER -> new Steps(each(containers, "rm", "--force"), NOTHING);
+            case RESTART -> new Steps(each(containers, "restart"));
+            case STOP -> new Steps(each(containers, "stop"));
+            case KILL -> new Steps(each(containers, "kill"));
+            case REMOVE_CONTAINER -> new Steps(each(containers, "rm", "--force"));
             case RENAME_CONTAINER ->
-                new Steps(
-                        () -> containers.forEach(
-                                each -> owner.docker(each.host(), "rename", each.id(), "renamed" + ++names)),
-                        NOTHING);
+                new Steps(() -> containers.forEach(
+                        each -> owner.docker(each.host(), "rename", each.id(), "renamed" + ++names)));
             case PAUSE -> new Steps(each(containers, "pause"), each(containers, "unpause"));
             case DISCONNECT -> disconnect(service, containers, LedgerOwner.STACK + "_default");
             case DISCONNECT_INGRESS -> disconnect(service, containers, "ingress");
-            case SCALE -> new Steps(() -> scale(service, containers.size() % 3 + 1), NOTHING);
-            case SCALE_TO_ZERO -> new Steps(() -> scale(service, 0), Optional.of(() -> scale(service, 1)), NOTHING);
-            case FORCE_UPDATE -> new Steps(() -> update(service, "--force"), NOTHING);
+            case SCALE -> new Steps(() -> scale(service, containers.size() % 3 + 1));
+            case SCALE_TO_ZERO -> new Steps(() -> scale(service, 0), Optional.of(() -> scale(service, 1)));
+            case FORCE_UPDATE -> new Steps(() -> update(service, "--force"));
             case WRONG_PROXY_PORT ->
                 new Steps(
                         () -> update(service, "--label-add=io.skep.proxy.port=8001"),
                         () -> LedgerOwner.insist(() -> update(service, "--label-add=io.skep.proxy.port=8000")));
             case PRUNE ->
-                new Steps(
-                        () -> all.forEach(host -> owner.docker(host, "system", "prune", "--force", "--volumes")),
-                        NOTHING);
+                new Steps(() -> all.forEach(host -> owner.docker(host, "system", "prune", "--force", "--volumes")));
             case DRAIN -> new Steps(() -> owner.drain(node), owner::activateAll);
-            case RESTART_DAEMON -> new Steps(() -> owner.restartDaemon(node), NOTHING);
+            case RESTART_DAEMON -> new Steps(() -> owner.restartDaemon(node));
             case REBOOT ->
-                new Steps(
-                        () -> {
-                            owner.shutDown(node);
-                            owner.switchOn(List.of(node));
-                        },
-                        NOTHING);
+                new Steps(() -> {
+                    owner.shutDown(node);
+                    owner.switchOn(List.of(node));
+                });
             // The campaign switches every host on before it undoes anything.
-            case NODE_OFF -> new Steps(() -> owner.switchOff(List.of(node)), NOTHING);
+            case NODE_OFF -> new Steps(() -> owner.switchOff(List.of(node)));
             case POWER_CUT ->
-                new Steps(
-                        () -> {
-                            owner.switchOff(all);
-                            owner.switchOn(all);
-                        },
-                        NOTHING);
-            case DEPLOY -> new Steps(() -> owner.useVolume(owner.volume()), Optional.of(deploy), NOTHING);
+                new Steps(() -> {
+                    owner.switchOff(all);
+                    owner.switchOn(all);
+                });
+            case DEPLOY -> new Steps(() -> owner.useVolume(owner.volume()), Optional.of(deploy));
             case REMOVE_AND_DEPLOY ->
-                new Steps(
-                        () -> owner.skep("stack", "rm", "--timeout=30s", LedgerOwner.STACK),
-                        Optional.of(deploy),
-                        NOTHING);
-            case RENAME_VOLUME -> new Steps(this::renameVolume, Optional.of(deploy), NOTHING);
+                new Steps(() -> owner.skep("stack", "rm", "--timeout=30s", LedgerOwner.STACK), Optional.of(deploy));
+            case RENAME_VOLUME -> new Steps(this::renameVolume, Optional.of(deploy));
             case MISTYPE_VOLUME -> mistypeVolume(deploy);
-            case NEW_VOLUME -> new Steps(() -> changeVolume(Set.of()), Optional.of(deploy), NOTHING);
+            case NEW_VOLUME -> new Steps(() -> changeVolume(Set.of()), Optional.of(deploy));
         };
     }
 

@@ -133,7 +133,7 @@ final class CheckedTaskManager implements InspectableTaskRunner {
 
     @Override
     public VolumeOperator volumeOperator() {
-        return new SimulatedVolumeOperator(world, process, random);
+        return SimulatedVolumeOperator.of(world, process, random);
     }
 
     @Override

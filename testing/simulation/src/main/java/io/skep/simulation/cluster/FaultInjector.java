@@ -6,8 +6,11 @@ import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.simulation.invariants.VolumePredicates;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
+import io.skep.store.Kind;
 import io.skep.wire.TaskState;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 
 /** Injects faults and ends them after a random duration. */
@@ -192,6 +195,7 @@ final class FaultInjector {
                 }
             }
             case LOSE_WRITER -> loseWriter(action, random);
+            case LOSE_OWNER -> loseOwner(action, random);
             case POWER_CUT -> {
                 log(action, "all nodes");
                 cutPower(random);
@@ -253,6 +257,23 @@ final class FaultInjector {
             log(action, writer + " is killed for " + seconds(nanos));
             writer.crash(false);
             later(nanos, writer::restart);
+        }
+    }
+
+    /** Powers off a worker that owns a volume, often until the faults end. */
+    private void loseOwner(Action action, Random random) {
+        SimulatedNode owner = SpecGenerator.sorted(world.invariants().state(), Kind.VOLUME).stream()
+                .sorted(Comparator.comparing(volume -> !volume.hasMove()))
+                .map(volume -> world.nodeById(volume.getNodeId()))
+                .filter(Objects::nonNull)
+                .filter(machine -> !machine.hasManagerCertificate())
+                .findFirst()
+                .orElse(null);
+        if (owner != null) {
+            long nanos = 2 * UNTIL_DOWN_NANOS + random.nextLong(40 * SECOND);
+            log(action, owner + " for " + seconds(nanos));
+            owner.crash(true);
+            later(nanos, owner::restart);
         }
     }
 

@@ -60,6 +60,12 @@ final class NodeLossCheck {
             interrupt(manager);
         }
         if (worker != null) {
+            // A new leader's patience with nodes that it has not heard of must end with the report of a loss.
+            if (managers.size() > 2 && random.nextBoolean()) {
+                world.trace().log("fault", "", () -> "the leader hands over");
+                world.quorum().depose();
+                pass(ELECTION_NANOS + random.nextLong(NOTICED_NANOS));
+            }
             lose(worker);
         }
         if (manager != null && managers.size() > 2) {

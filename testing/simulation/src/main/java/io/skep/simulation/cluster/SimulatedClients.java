@@ -530,6 +530,7 @@ final class SimulatedClients {
                     MOVE_VOLUME,
                     CONFIGURE_BACKUPS,
                     BACK_UP_VOLUME,
+                    UPDATE_VOLUME_USER,
                     RESTORE_VOLUME -> VolumeWorkload.command(kind, state, world.volumes(), random);
             case ROTATE_DATA, REBALANCE, CROWD_NODE, RELEASE_CROWD -> ChangeWorkload.command(kind, state, random);
             case CHANGE_RULES ->

@@ -425,7 +425,11 @@ public final class SimulatedCluster {
                     new NotificationSimulation(verdict, random("notifications")).run();
                     new AddressSimulation(verdict, random("address")).run();
                     new OrderSimulation(verdict, random("orders")).run();
-                    var _ = new SafeUpdateSimulation(verdict, random("safe updates")).run();
+                    if (plan.hasVolumes()) {
+                        new StackDataSimulation(verdict, trace, random("stack data")).run();
+                    } else {
+                        var _ = new SafeUpdateSimulation(verdict, random("safe updates")).run();
+                    }
                     new FollowSimulation(verdict, random("git")).run();
                     return;
                 }

@@ -3,6 +3,7 @@ package io.skep.simulation.cluster;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedVolumes;
+import io.skep.simulation.invariants.VolumeRules;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeMark;
@@ -26,16 +27,58 @@ final class SimulatedVolumeOperator implements VolumeOperator {
     private static final int STEP_MILLIS_MAX = 800;
     private static final int FAILURE_ONE_IN = 12;
 
-    private final SimulatedCluster world;
+    /** The node that carries out the operations. */
+    interface Machine {
+        /** Runs a step after a random delay, unless the daemon stops first. */
+        void later(Runnable step);
+
+        boolean faultsEnded();
+
+        boolean hasFileSystem();
+
+        List<VolumeMark> marks();
+    }
+
     private final SimulatedVolumes volumes;
-    private final SimulatedProcess process;
+    private final VolumeRules containers;
+    private final Machine machine;
     private final Random random;
 
-    SimulatedVolumeOperator(SimulatedCluster world, SimulatedProcess process, Random random) {
-        this.world = world;
-        this.volumes = world.volumes();
-        this.process = process;
+    SimulatedVolumeOperator(SimulatedVolumes volumes, VolumeRules containers, Machine machine, Random random) {
+        this.volumes = volumes;
+        this.containers = containers;
+        this.machine = machine;
         this.random = random;
+    }
+
+    /** Creates the operator of a daemon in a simulated cluster. */
+    static SimulatedVolumeOperator of(SimulatedCluster world, SimulatedProcess process, Random random) {
+        Machine machine = new Machine() {
+            @Override
+            public void later(Runnable step) {
+                world.time().afterNanos(1_000_000L * (1 + random.nextInt(STEP_MILLIS_MAX)), () -> process.run(step));
+            }
+
+            @Override
+            public boolean faultsEnded() {
+                return world.faultsEnded();
+            }
+
+            @Override
+            public boolean hasFileSystem() {
+                return world.hasFileSystem(process.host());
+            }
+
+            @Override
+            public List<VolumeMark> marks() {
+                return world.nodes().stream()
+                        .filter(node -> node.host.equals(process.host()))
+                        .flatMap(node ->
+                                node.nodeId == null ? Stream.empty() : world.volumes().marks(node.nodeId).stream())
+                        .toList();
+            }
+        };
+        return new SimulatedVolumeOperator(world.volumes(), world.invariants().volumes(), machine, random);
     }
 
     @Override
@@ -47,6 +90,9 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                     case RECEIVE -> run::receive;
                     case DELETE_COPY -> run::delete;
                     case JOB -> run::startJob;
+                    case CHECKPOINT -> run::startCheckpoint;
+                    case RESTORE_CHECKPOINT -> run::restoreCheckpoint;
+                    case PULL, DISCARD_CHECKPOINT -> () -> run.report(State.SUCCEEDED);
                     default ->
                         throw new IllegalArgumentException(
                                 "operation " + operation.getKindCase() + " is not simulated");
@@ -56,10 +102,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
 
     @Override
     public List<VolumeMark> marks() {
-        return world.nodes().stream()
-                .filter(node -> node.host.equals(process.host()))
-                .flatMap(node -> node.nodeId == null ? Stream.empty() : volumes.marks(node.nodeId).stream())
-                .toList();
+        return machine.marks();
     }
 
     private final class Run implements Execution {
@@ -83,14 +126,11 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         }
 
         void later(Runnable step) {
-            world.time()
-                    .afterNanos(
-                            1_000_000L * (1 + random.nextInt(STEP_MILLIS_MAX)),
-                            () -> process.run(() -> {
-                                if (!cancelled) {
-                                    step.run();
-                                }
-                            }));
+            machine.later(() -> {
+                if (!cancelled) {
+                    step.run();
+                }
+            });
         }
 
         private void report(State state) {
@@ -119,7 +159,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         }
 
         private void send() {
-            if (!world.faultsEnded() && random.nextInt(FAILURE_ONE_IN) == 0) {
+            if (!machine.faultsEnded() && random.nextInt(FAILURE_ONE_IN) == 0) {
                 fail("the connection was lost", true);
             } else if (!operation.getSend().getLast()) {
                 later(this::send);
@@ -137,7 +177,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                     return;
                 }
                 // As on a real node: a task that the leader rejected counts as stopped before its container is.
-                if (world.invariants().isWritten(operation.getNodeId(), claim.getName())) {
+                if (containers.isWritten(operation.getNodeId(), claim.getName())) {
                     fail("a container writes to volume " + claim.getName(), false);
                     return;
                 }
@@ -175,7 +215,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
 
         /** Half of the backups stop the tasks, as all restores do. */
         void startJob() {
-            if (SimulatedVolumes.isShared(operation.getVolumes(0).getName()) && !world.hasFileSystem(process.host())) {
+            if (SimulatedVolumes.isShared(operation.getVolumes(0).getName()) && !machine.hasFileSystem()) {
                 fail("this node has no cluster file system", false);
             } else if (operation.getJob().getJob().getRestore() || random.nextBoolean()) {
                 report(State.READY);
@@ -229,7 +269,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), name);
             // An extra write distinguishes the restored data from the original.
             copy.lastWrite = volumes.restores.computeIfAbsent(job.getId(), _ -> volumes.write(copy));
-            world.invariants().onRestore(operation.getNodeId(), name);
+            containers.onRestore(operation.getNodeId(), name);
             later(() -> report(State.SUCCEEDED));
         }
 
@@ -247,6 +287,41 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             }
         }
 
+        void startCheckpoint() {
+            report(State.READY);
+            later(this::finishCheckpoint);
+        }
+
+        private void finishCheckpoint() {
+            if (!operation.getCheckpoint().getLast()) {
+                later(this::finishCheckpoint);
+                return;
+            }
+            for (VolumeClaim claim : operation.getVolumesList()) {
+                SimulatedVolumes.Copy copy = volumes.find(operation.getNodeId(), claim.getName());
+                volumes.checkpoints.put(
+                        operation.getCheckpoint().getId() + "/" + claim.getName(), copy == null ? 0 : copy.lastWrite);
+            }
+            report(State.SUCCEEDED);
+        }
+
+        /** A checkpoint is used up, so that a repeated operation changes nothing. */
+        void restoreCheckpoint() {
+            if (isMounted()) {
+                fail("the volume is in use", true);
+                return;
+            }
+            for (VolumeClaim claim : operation.getVolumesList()) {
+                Long saved = volumes.checkpoints.remove(
+                        operation.getRestoreCheckpoint().getId() + "/" + claim.getName());
+                if (saved != null) {
+                    volumes.open(operation.getNodeId(), claim.getName()).lastWrite = saved;
+                    containers.onRestore(operation.getNodeId(), claim.getName());
+                }
+            }
+            later(() -> report(State.SUCCEEDED));
+        }
+
         void delete() {
             if (isMounted()) {
                 fail("the volume is in use", false);
@@ -259,7 +334,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         /** The engine neither replaces nor deletes a volume that a running container has mounted. */
         private boolean isMounted() {
             return operation.getVolumesList().stream()
-                    .anyMatch(claim -> world.invariants().isMounted(operation.getNodeId(), claim.getName()));
+                    .anyMatch(claim -> containers.isMounted(operation.getNodeId(), claim.getName()));
         }
     }
 }

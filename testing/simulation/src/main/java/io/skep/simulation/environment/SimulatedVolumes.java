@@ -44,6 +44,9 @@ public final class SimulatedVolumes {
     /** The data that each restore has put in place, by job ID. */
     public final Map<String, Long> restores = new HashMap<>();
 
+    /** The data that safe updates have copied, by the update's ID and the volume's name. */
+    public final Map<String, Long> checkpoints = new HashMap<>();
+
     /** By shared volume, the IDs of the writer tasks that have not confirmed their exit. */
     private final Map<String, Set<String>> writerMarks = new HashMap<>();
 

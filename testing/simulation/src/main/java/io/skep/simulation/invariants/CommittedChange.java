@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the created, changed and removed tasks by service ID; a changed service has an entry even without task
  *     changes, and a removed service has none
  */
-record CommittedChange(
+public record CommittedChange(
         ClusterState before, ClusterState after, Instant at, long term, Map<String, List<OfTask>> tasks) {
     /** A task before and after the entry; null where it does not exist. */
-    record OfTask(@Nullable Task before, @Nullable Task after) {
+    public record OfTask(@Nullable Task before, @Nullable Task after) {
         /** Returns the task as it was last seen. */
         Task task() {
             return after == null ? Objects.requireNonNull(before) : after;
@@ -45,7 +45,7 @@ record CommittedChange(
         }
     }
 
-    static CommittedChange of(Commit commit, Instant at, long term) {
+    public static CommittedChange of(Commit commit, Instant at, long term) {
         Map<String, List<OfTask>> tasks = new LinkedHashMap<>();
         Set<String> seen = new HashSet<>();
         for (Event<?> event : commit.events()) {

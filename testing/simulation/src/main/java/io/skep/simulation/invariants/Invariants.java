@@ -136,6 +136,10 @@ public final class Invariants {
         return requests;
     }
 
+    public VolumeRules volumes() {
+        return volumes;
+    }
+
     public SlotRules slots() {
         return slots;
     }
@@ -220,7 +224,7 @@ public final class Invariants {
         checkEvents(commit);
         allocations.check(change);
         clocks.check(change);
-        volumeRecords.check(change);
+        volumeRecords.check(change, commands);
         keys.check(change);
         failingNodes.check(change);
         spread.check(
@@ -853,24 +857,9 @@ public final class Invariants {
         trace.log("ends", nodeId, () -> "task " + shortened(taskId));
     }
 
-    /** Records that a node has put restored data in place of its copy of a volume. */
-    public void onRestore(String nodeId, String volume) {
-        volumes.onRestore(state, nodeId, volume);
-    }
-
     /** Returns whether a task is expected to wait, because an operator adopted a copy that no longer exists. */
     public boolean awaitsMissingVolume(Task task) {
         return task.getStatus().getErr().contains("is missing on this node") && volumes.lacksAdoptedCopy(state, task);
-    }
-
-    /** Returns whether a container on a node has a volume mounted. */
-    public boolean isMounted(String nodeId, String volume) {
-        return volumes.isMounted(nodeId, volume);
-    }
-
-    /** Returns whether a container on a node writes to a volume. */
-    public boolean isWritten(String nodeId, String volume) {
-        return volumes.isWritten(nodeId, volume);
     }
 
     /** Returns the ids of the tasks whose containers run on a node. */
@@ -898,7 +887,7 @@ public final class Invariants {
                 + task.getSpecVersion().getIndex();
     }
 
-    private static String describe(Commit commit) {
+    public static String describe(Commit commit) {
         StringBuilder text = new StringBuilder();
         int shown = 0;
         for (Event<?> event : commit.events()) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Only an operator's command excuses a task from seeing one: the tasks that it stops are given up, and so are their
  * writes, whenever they make them. Nothing excuses a second writer of a shared volume's directory.
  */
-final class VolumeRules {
+public final class VolumeRules {
     private static final String WRITERS = "single writer";
     private static final String DATA = "current data";
 
@@ -53,14 +53,17 @@ final class VolumeRules {
     /** All tasks with volumes that were ever assigned; a node may start one that the state no longer has. */
     private final Map<String, Task> assigned = new HashMap<>();
 
-    VolumeRules(ViolationRecorder verdict, SimulatedVolumes volumes) {
+    private ClusterState latest = ClusterState.empty();
+
+    public VolumeRules(ViolationRecorder verdict, SimulatedVolumes volumes) {
         this.verdict = verdict;
         this.volumes = volumes;
     }
 
     /** Observes an entry and the operators' commands in it. */
-    void committed(CommittedChange change, Collection<Command> commands) {
+    public void committed(CommittedChange change, Collection<Command> commands) {
         ClusterState state = change.after();
+        latest = state;
         change.tasks().values().stream()
                 .flatMap(List::stream)
                 .map(CommittedChange.OfTask::task)
@@ -130,8 +133,8 @@ final class VolumeRules {
     }
 
     /** A restore on the owner intentionally replaces the data, even if the node fails before it can report. */
-    void onRestore(ClusterState state, String nodeId, String name) {
-        VolumeRecord volume = state.volumes().get(name);
+    public void onRestore(String nodeId, String name) {
+        VolumeRecord volume = latest.volumes().get(name);
         History history = histories.get(name);
         if (volume != null
                 && history != null
@@ -140,7 +143,7 @@ final class VolumeRules {
         }
     }
 
-    void onContainerStart(Task task) {
+    public void onContainerStart(Task task) {
         for (String name : VolumePredicates.mounted(task)) {
             SimulatedVolumes.Copy copy = volumes.open(task.getNodeId(), name);
             mounts.computeIfAbsent(task.getId(), _ -> new HashMap<>()).put(name, copy);
@@ -191,7 +194,7 @@ final class VolumeRules {
                 mounts.getOrDefault(task.getId(), Map.of()).get(name));
     }
 
-    void onContainerExit(String taskId) {
+    public void onContainerExit(String taskId) {
         Task task = running.remove(taskId);
         if (task != null) {
             write(task);
@@ -221,13 +224,14 @@ final class VolumeRules {
                         && volumes.find(task.getNodeId(), volume.getName()) == null);
     }
 
-    boolean isWritten(String nodeId, String name) {
+    /** Returns whether a container on a node writes to a volume. */
+    public boolean isWritten(String nodeId, String name) {
         return running.values().stream()
                 .anyMatch(task -> task.getNodeId().equals(nodeId) && VolumePredicates.writes(task, name));
     }
 
     /** Returns whether a container on a node has a volume mounted. */
-    boolean isMounted(String nodeId, String name) {
+    public boolean isMounted(String nodeId, String name) {
         return running.values().stream()
                 .anyMatch(task -> task.getNodeId().equals(nodeId)
                         && VolumePredicates.mounted(task).contains(name));

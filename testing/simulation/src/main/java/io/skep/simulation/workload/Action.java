@@ -91,7 +91,11 @@ public record Action(long atNanos, Kind kind, long seed) {
         /** Makes a node's container runtime hang, and kills some of its containers meanwhile. Supplementary. */
         HANG_RUNTIME(0, true),
         /** Sets the clock of any node off by seconds or years, and corrects it later. Supplementary. */
-        WRONG_NODE_CLOCK(0, true);
+        WRONG_NODE_CLOCK(0, true),
+        /** Powers off the owner of a volume for long, preferably of one that has moved. In runs with volumes. */
+        LOSE_OWNER(0, true),
+        /** Gives a service another volume or version, preferably while one of its volumes moves. Likewise. */
+        UPDATE_VOLUME_USER(0);
 
         private final int weight;
         private final boolean fault;

@@ -114,10 +114,18 @@ public record Plan(
         long pinnedAt = random.nextInt(3) == 0 ? BEGIN_NANOS + random.nextLong(length / 2) : BEGIN_NANOS - 1;
         actions.add(new Action(pinnedAt, Action.Kind.PIN_VOLUMES, random.nextLong()));
         actions.add(new Action(BEGIN_NANOS, Action.Kind.CONFIGURE_BACKUPS, random.nextLong()));
-        for (int left = 15 + random.nextInt(25); left > 0; left--) {
+        for (int left = 10 + random.nextInt(20); left > 0; left--) {
             Action.Kind kind = SpecGenerator.pickOne(VolumeWorkload.ACTIONS, random);
             actions.add(new Action(BEGIN_NANOS + random.nextLong(length), kind, random.nextLong()));
         }
+        for (int left = 2 + random.nextInt(3); left > 0; left--) {
+            VolumeWorkload.overlap(BEGIN_NANOS + random.nextLong(length), random).stream()
+                    .filter(action -> action.atNanos() < BEGIN_NANOS + length)
+                    .forEach(actions::add);
+        }
+        VolumeWorkload.lostOwner(BEGIN_NANOS + random.nextLong(length / 4, length / 2), random).stream()
+                .filter(action -> action.atNanos() < BEGIN_NANOS + length)
+                .forEach(actions::add);
     }
 
     /** Returns whether services have dependencies and schedules in this run. */

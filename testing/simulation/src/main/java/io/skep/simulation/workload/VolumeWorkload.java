@@ -12,13 +12,16 @@ import io.skep.wire.Mount;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings.Policy;
 import io.skep.wire.VolumeSurvey;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +45,37 @@ public final class VolumeWorkload {
     /** Few enough that services share volumes, and that a new service finds those of a removed one. */
     private static final int NAMES = 4;
 
+    private static final long SECOND = 1_000_000_000L;
+
     private VolumeWorkload() {}
+
+    /** Returns a move, and a restore, backup or update shortly before or after it. One seed selects one volume. */
+    static List<Action> overlap(long atNanos, Random random) {
+        long seed = random.nextLong();
+        Action.Kind other = SpecGenerator.pickOne(
+                List.of(
+                        Action.Kind.RESTORE_VOLUME,
+                        Action.Kind.RESTORE_VOLUME,
+                        Action.Kind.BACK_UP_VOLUME,
+                        Action.Kind.UPDATE_VOLUME_USER),
+                random);
+        return other == Action.Kind.UPDATE_VOLUME_USER
+                ? List.of(
+                        new Action(atNanos, Action.Kind.MOVE_VOLUME, seed),
+                        new Action(atNanos + 1 + random.nextLong(SECOND), other, seed))
+                : List.of(
+                        new Action(atNanos, other, seed),
+                        new Action(atNanos + 1 + random.nextLong(2 * SECOND), Action.Kind.MOVE_VOLUME, seed));
+    }
+
+    /** Returns a move, the loss of an owner during or after it, and a jump of all clocks while that node is down. */
+    static List<Action> lostOwner(long atNanos, Random random) {
+        long lostNanos = atNanos + random.nextLong(6 * SECOND);
+        return List.of(
+                new Action(atNanos, Action.Kind.MOVE_VOLUME, random.nextLong()),
+                new Action(lostNanos, Action.Kind.LOSE_OWNER, random.nextLong()),
+                new Action(lostNanos + 7 * SECOND, Action.Kind.ROTATE_KEYS, random.nextLong()));
+    }
 
     /** Gives most new services volumes, and attaches the survey that the API would. */
     public static void vary(
@@ -104,7 +137,8 @@ public final class VolumeWorkload {
         }
     }
 
-    private static VolumeSurvey.Builder survey(ClusterState state, SimulatedVolumes volumes) {
+    /** Returns what the API learns from the nodes that are ready. */
+    public static VolumeSurvey.Builder survey(ClusterState state, SimulatedVolumes volumes) {
         VolumeSurvey.Builder survey = VolumeSurvey.newBuilder();
         for (Node node : SpecGenerator.sorted(state, Kind.NODE)) {
             if (node.getStatus().getState() == NodeStatus.State.READY) {
@@ -128,6 +162,9 @@ public final class VolumeWorkload {
         if (kind == Action.Kind.CONFIGURE_BACKUPS) {
             return command.setUpdateBackups(UpdateBackups.newBuilder()
                     .setSettings(BackupSettings.newBuilder().setDowntimeLimitSeconds(1 + random.nextInt(20))));
+        }
+        if (kind == Action.Kind.UPDATE_VOLUME_USER) {
+            return updateUser(state, random);
         }
         VolumeRecord volume = SpecGenerator.pick(SpecGenerator.sorted(state, Kind.VOLUME), random);
         Node node = SpecGenerator.pick(SpecGenerator.sorted(state, Kind.NODE), random);
@@ -163,6 +200,31 @@ public final class VolumeWorkload {
                                                 : "0")));
             default -> throw new IllegalArgumentException(kind + " is not an operation on volumes");
         };
+    }
+
+    private static Command.@Nullable Builder updateUser(ClusterState state, Random random) {
+        List<Service> users = SpecGenerator.sorted(state, Kind.VOLUME).stream()
+                .filter(VolumeRecord::hasMove)
+                .flatMap(volume -> state.tasksOfVolume(volume.getName()).stream())
+                .map(task -> state.services().get(task.getServiceId()))
+                .filter(Objects::nonNull)
+                .sorted(Comparator.comparing(Service::getId))
+                .toList();
+        Service service = SpecGenerator.pick(users, random);
+        if (service == null) {
+            return null;
+        }
+        Command.Builder command = Command.newBuilder();
+        ServiceSpec.Builder spec = command.getUpdateServiceBuilder()
+                .setServiceId(service.getId())
+                .setServiceVersion(service.getMeta().getVersion())
+                .setSpec(service.getSpec())
+                .getSpecBuilder();
+        spec.getTaskBuilder().setForceUpdate(spec.getTask().getForceUpdate() + 1);
+        if (spec.getTask().getContainer().getMountsCount() == 1 && random.nextBoolean()) {
+            addMount(spec, "/data2", false, random);
+        }
+        return command;
     }
 
     private static MoveVolume.Builder move(VolumeRecord volume, Node target, Random random) {

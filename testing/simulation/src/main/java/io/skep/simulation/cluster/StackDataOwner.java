@@ -1,0 +1,180 @@
+package io.skep.simulation.cluster;
+
+import io.skep.control.access.CallerPermissions;
+import io.skep.simulation.workload.Action;
+import io.skep.simulation.workload.SpecGenerator;
+import io.skep.simulation.workload.VolumeWorkload;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.Command;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StaleCopy;
+import io.skep.wire.VolumeRecord;
+import java.util.List;
+import java.util.Random;
+
+/** The commands of {@link StackDataSimulation}, for a stack whose one service has one or two volumes. */
+final class StackDataOwner {
+    private static final String STACK = "shop";
+    private static final String SERVICE = STACK + "_database";
+    private static final String VOLUME = STACK + "_data";
+    private static final int UPDATE_TIMEOUT_SECONDS = 20;
+
+    private final StackDataCluster cluster;
+    private final Random random;
+    private int version;
+    private boolean hasSecondVolume;
+
+    StackDataOwner(StackDataCluster cluster, Random random) {
+        this.cluster = cluster;
+        this.random = random;
+    }
+
+    void doAnything() {
+        switch (random.nextInt(20)) {
+            case 0, 1, 2, 3, 4 -> onVolume(Action.Kind.MOVE_VOLUME);
+            case 5, 6, 7 -> onVolume(Action.Kind.RESTORE_VOLUME);
+            case 8, 9 -> onVolume(Action.Kind.BACK_UP_VOLUME);
+            case 10 -> onVolume(random.nextBoolean() ? Action.Kind.RELEASE_VOLUME : Action.Kind.ADOPT_VOLUME);
+            case 11, 12, 13 -> updateSafely();
+            case 14 -> drain();
+            case 15 -> remove();
+            default -> {
+                hasSecondVolume ^= random.nextBoolean();
+                deploy();
+            }
+        }
+    }
+
+    /** Creates or updates the service. */
+    void deploy() {
+        Service service = cluster.state().services().byName(SERVICE);
+        Command.Builder command = surveyed();
+        if (service == null) {
+            command.getCreateServiceBuilder().setSpec(nextSpec(false));
+        } else {
+            command.getUpdateServiceBuilder()
+                    .setServiceId(service.getId())
+                    .setServiceVersion(service.getMeta().getVersion())
+                    .setSpec(nextSpec(false));
+        }
+        cluster.submit(command);
+    }
+
+    void remove() {
+        Service service = cluster.state().services().byName(SERVICE);
+        if (service != null) {
+            Command.Builder command = Command.newBuilder();
+            command.getRemoveServiceBuilder().setServiceId(service.getId());
+            cluster.submit(command);
+        }
+    }
+
+    private void updateSafely() {
+        Command.Builder command = surveyed();
+        command.getChangeStackUpdateBuilder()
+                .setStack(STACK)
+                .getStartBuilder()
+                .addServices(nextSpec(random.nextBoolean()))
+                .getTimeoutBuilder()
+                .setSeconds(UPDATE_TIMEOUT_SECONDS);
+        cluster.submit(command);
+    }
+
+    private Command.Builder surveyed() {
+        return Command.newBuilder().setVolumeSurvey(VolumeWorkload.survey(cluster.state(), cluster.volumes));
+    }
+
+    private ServiceSpec nextSpec(boolean broken) {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+        spec.getAnnotationsBuilder().setName(SERVICE).putLabels(CallerPermissions.STACK_LABEL, STACK);
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .setImage("app:" + version++ + (broken ? SafeUpdateSimulation.BROKEN : ""));
+        for (String name : hasSecondVolume ? List.of(VOLUME, STACK + "_files") : List.of(VOLUME)) {
+            spec.getTaskBuilder()
+                    .getContainerBuilder()
+                    .addMountsBuilder()
+                    .setType(Mount.Type.VOLUME)
+                    .setSource(name)
+                    .setTarget("/" + name);
+        }
+        return spec.build();
+    }
+
+    private void onVolume(Action.Kind kind) {
+        Command.Builder command = VolumeWorkload.command(kind, cluster.state(), cluster.volumes, random);
+        if (command != null) {
+            cluster.submit(command);
+        }
+    }
+
+    /** Starts a move to a worker, if one can take the volume. */
+    void moveDatabase() {
+        int first = random.nextInt(StackDataCluster.WORKERS.size());
+        for (int i = 0; i < StackDataCluster.WORKERS.size(); i++) {
+            Command.Builder command = Command.newBuilder();
+            command.getMoveVolumeBuilder()
+                    .setName(VOLUME)
+                    .setTargetId(StackDataCluster.WORKERS.get((first + i) % StackDataCluster.WORKERS.size()));
+            if (cluster.submit(command)) {
+                return;
+            }
+        }
+    }
+
+    /** Returns the ID of the node with the service's data, or the empty string. */
+    String databaseNode() {
+        VolumeRecord volume = cluster.state().volumes().get(VOLUME);
+        return volume == null ? "" : volume.getNodeId();
+    }
+
+    private void drain() {
+        Node node = cluster.state().nodes().get(databaseNode());
+        if (node != null) {
+            setAvailability(node, Availability.DRAIN);
+        }
+    }
+
+    private void setAvailability(Node node, Availability availability) {
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateNodeBuilder()
+                .setNodeId(node.getId())
+                .setNodeVersion(node.getMeta().getVersion())
+                .setSpec(node.getSpec().toBuilder().setAvailability(availability));
+        cluster.submit(command);
+    }
+
+    /** Undoes what would block later commands: drains, a waiting update, copies that never expire, and a removal. */
+    void tidyUp() {
+        ClusterState state = cluster.state();
+        SpecGenerator.sorted(state, Kind.NODE).stream()
+                .filter(node -> node.getSpec().getAvailability() != Availability.ACTIVE)
+                .forEach(node -> setAvailability(node, Availability.ACTIVE));
+        if (state.stackUpdates().values().stream().anyMatch(update -> update.getPhase() == StackUpdate.Phase.WAITING)) {
+            cluster.submit(Command.newBuilder()
+                    .setChangeStackUpdate(ChangeStackUpdate.newBuilder()
+                            .setStack(STACK)
+                            .setCancel(ChangeStackUpdate.Cancel.getDefaultInstance())));
+        }
+        for (VolumeRecord volume : SpecGenerator.sorted(state, Kind.VOLUME)) {
+            for (StaleCopy copy : volume.getStaleCopiesList()) {
+                Command.Builder command = Command.newBuilder();
+                command.getUpdateVolumeBuilder()
+                        .setName(volume.getName())
+                        .getRemoveCopyBuilder()
+                        .setNodeId(copy.getNodeId());
+                if (!copy.hasExpiresAt() && cluster.submit(command)) {
+                    cluster.volumes.delete(copy.getNodeId(), volume.getName());
+                }
+            }
+        }
+        deploy();
+    }
+}

@@ -1,0 +1,173 @@
+package io.skep.simulation.cluster;
+
+import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.simulation.environment.InvariantViolation;
+import io.skep.simulation.environment.LogCapture;
+import io.skep.simulation.environment.Trace;
+import io.skep.simulation.environment.ViolationRecorder;
+import io.skep.simulation.invariants.PendingTaskCheck;
+import io.skep.simulation.invariants.TaskPredicates;
+import io.skep.simulation.workload.SpecGenerator;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSettings.Policy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes the volumes of one stack through what a whole simulated cluster is too slow for: moves that overlap restores
+ * and safe updates, and an owner that is down for up to months. Leaders change and stall throughout, and workers fail.
+ *
+ * <p>It has its own state, clock and random source, and does not affect the rest of a run.
+ */
+final class StackDataSimulation {
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration TURN_MAX = StackDataCluster.HEARTBEAT_PERIOD.multipliedBy(2);
+    private static final Duration FOREVER = Duration.ofDays(1000);
+    private static final int OVERLAPS = 3;
+    private static final int OVERLAP_TURNS = 25;
+    private static final int RECOVERY_TURNS = 200;
+
+    private final ViolationRecorder verdict;
+    private final Random random;
+    private final StackDataCluster cluster;
+    private final StackDataOwner owner;
+
+    StackDataSimulation(ViolationRecorder verdict, Trace trace, Random random) {
+        this.verdict = verdict;
+        this.random = random;
+        this.cluster = new StackDataCluster(verdict, trace, random, Policy.PINNED);
+        this.owner = new StackDataOwner(cluster, random);
+    }
+
+    void run() {
+        // The log of this control loop does not belong in the trace of the simulated cluster.
+        LogCapture.Sink sink = LogCapture.sink();
+        LogCapture.setSink(null);
+        try {
+            owner.deploy();
+            recover();
+            int outageAt = random.nextInt(OVERLAPS);
+            for (int i = 0; i < OVERLAPS; i++) {
+                if (i == outageAt) {
+                    loseOwnerForLong();
+                    recover();
+                }
+                overlap();
+                recover();
+            }
+        } catch (InvariantViolation _) {
+            // The verdict has it.
+        } finally {
+            LogCapture.setSink(sink);
+        }
+    }
+
+    private void overlap() {
+        for (int turn = 0; turn < OVERLAP_TURNS; turn++) {
+            if (random.nextInt(3) == 0) {
+                owner.doAnything();
+            }
+            int fault = random.nextInt(100);
+            if (fault < 4) {
+                cluster.lose(
+                        SpecGenerator.pickOne(StackDataCluster.WORKERS, random),
+                        Duration.ofSeconds(random.nextInt(60)));
+            } else if (fault < 5) {
+                cluster.stallLeader(TURN_MAX.plusSeconds(1 + random.nextInt(40)));
+            }
+            turn(SECOND);
+        }
+    }
+
+    /** The volume has just moved or is moving, so another node has a copy that expires. */
+    private void loseOwnerForLong() {
+        owner.moveDatabase();
+        for (int turn = random.nextInt(16); turn > 0; turn--) {
+            turn(SECOND);
+        }
+        if (random.nextBoolean()) {
+            owner.doAnything();
+        }
+        String lost = owner.databaseNode();
+        cluster.lose(random.nextInt(4) > 0 ? lost : SpecGenerator.pickOne(StackDataCluster.WORKERS, random), FOREVER);
+        for (int turn = 0; turn < 10; turn++) {
+            turn(Duration.ofSeconds(2));
+        }
+        // The node policy counts only the time in which one leader watches without a gap.
+        for (long turn = StackDataCluster.REMOVE_DOWN_AFTER.dividedBy(TURN_MAX) + 6; turn > 0; turn--) {
+            cluster.turn(TURN_MAX, true);
+        }
+        cluster.setHeartbeatPeriod(FOREVER);
+        Duration end = Duration.ofDays(1L << random.nextInt(8));
+        for (Duration length = TURN_MAX; length.compareTo(end) < 0; length = length.multipliedBy(2)) {
+            if (random.nextInt(8) == 0) {
+                owner.doAnything();
+            }
+            turn(length);
+        }
+        // A leader keeps the grace periods that it has granted.
+        cluster.setHeartbeatPeriod(StackDataCluster.HEARTBEAT_PERIOD);
+        cluster.electLeader();
+    }
+
+    private void turn(Duration length) {
+        if (random.nextInt(12) == 0) {
+            cluster.electLeader();
+        }
+        cluster.turn(length, true);
+    }
+
+    private void recover() {
+        cluster.endOutages();
+        cluster.turn(SECOND, false);
+        owner.tidyUp();
+        String missing = null;
+        for (int turn = 0; turn < RECOVERY_TURNS; turn++) {
+            cluster.turn(Duration.ofSeconds(3), false);
+            missing = missing(cluster.state());
+            if (missing == null) {
+                return;
+            }
+        }
+        throw verdict.violation("convergence", "in the simulation of a stack's data, " + missing);
+    }
+
+    private static @Nullable String missing(ClusterState state) {
+        for (VolumeRecord volume : SpecGenerator.sorted(state, Kind.VOLUME)) {
+            if (VolumeRecords.isMoving(volume) || VolumeJobs.isActive(volume) || VolumeRecords.isReserved(volume)) {
+                return "the work on volume " + volume.getName() + " does not end";
+            }
+        }
+        if (state.stackUpdates().values().stream().anyMatch(update -> !update.hasFinishedAt())) {
+            return "a safe update does not end";
+        }
+        for (Service service : SpecGenerator.sorted(state, Kind.SERVICE)) {
+            List<Task> live = state.tasksOfService(service.getId()).stream()
+                    .filter(TaskPredicates::isLive)
+                    .toList();
+            String missing = live.size() == 1
+                    ? missing(state, service, live.getFirst())
+                    : service.getSpec().getAnnotations().getName() + " has " + live.size() + " tasks";
+            if (missing != null) {
+                return missing;
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable String missing(ClusterState state, Service service, Task task) {
+        if (TaskPredicates.is(task, TaskState.PENDING)) {
+            return new PendingTaskCheck(state, Set.of()).missing(service, task);
+        }
+        return TaskPredicates.is(task, TaskState.RUNNING) ? null : "task " + task.getId() + " does not start";
+    }
+}

@@ -27,6 +27,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         DOCKER_API,
         DUPLICATE_IDENTITY,
         GOSSIP,
+        LAN_DNS,
         LOCAL_BACKUP,
         MANAGER_FAILED,
         PORT_CONFLICT,

@@ -352,8 +352,10 @@ final class Daemon {
                         lan.domain(),
                         lan.clients(),
                         lan.interfaceName(),
-                        configuration.engine().networks().dns()));
-        schedule(LAN_CHECK, names::refreshAddresses);
+                        configuration.engine().networks().dns(),
+ configuration.dataRoot(),
+ conditions));
+        schedule(LAN_CHECK, names::check);
         return names;
     }
 

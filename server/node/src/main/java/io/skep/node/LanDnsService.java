@@ -1,18 +1,17 @@
 package io.skep.node;
 
+import io.skep.common.NodeCondition;
+import io.skep.common.NodeConditions;
 import io.skep.common.Subnet;
 import io.skep.linux.HostMachine;
-import io.skep.network.NetworkFiles;
 import io.skep.network.dns.LanDnsServer;
 import io.skep.network.dns.LanDnsZone;
 import io.skep.wire.ClusterNames;
-import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
@@ -29,11 +28,12 @@ public final class LanDnsService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanDnsService.class);
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-    private final List<InetAddress> nameServers;
+    private final NodeConditions conditions;
     private final LanDnsServer server;
     private final String domain;
     private final String lanInterface;
     private boolean warned;
+    private boolean checking;
     private ClusterNames told = ClusterNames.getDefaultInstance();
     private @Nullable InetAddress advertised;
     private @Nullable InetAddress floating;
@@ -45,31 +45,28 @@ public final class LanDnsService implements AutoCloseable {
      * @param lanInterface the interface to listen on; empty for the one that has the advertised address
      * @param nameServers the servers for all other names, asked before those of this host
      */
-    public LanDnsService(String domain, List<Subnet> clients, String lanInterface, List<String> nameServers) {
+    public LanDnsService(
+            String domain,
+            List<Subnet> clients,
+            String lanInterface,
+            List<String> nameServers,
+            Path dataRoot,
+            NodeConditions conditions) {
         this.domain = domain;
         this.lanInterface = lanInterface;
-        this.nameServers = nameServers.stream().map(Subnet::address).toList();
-        this.server = new LanDnsServer(domain, clients, this::resolvers, executor);
+        this.conditions = conditions;
+        this.server = new LanDnsServer(
+                domain, clients, new HostUpstreams(nameServers, dataRoot.resolve("lan-dns-upstreams")), executor);
     }
 
     String domain() {
         return domain;
     }
 
-    private List<InetAddress> resolvers() {
-        Set<InetAddress> all = new LinkedHashSet<>(nameServers);
-        try {
-            all.addAll(NetworkFiles.hostDnsServers());
-        } catch (IOException e) {
-            LOG.warn("lan dns: failed to read the host's DNS servers: {}", e.getMessage());
-        }
-        return List.copyOf(all);
-    }
-
     /** Starts serving, now that this node is in a swarm with the given advertise address. */
     synchronized void start(InetAddress address) {
         advertised = address;
-        refreshAddresses();
+        check();
     }
 
     /** Stops serving and discards the cluster's records. */
@@ -77,6 +74,7 @@ public final class LanDnsService implements AutoCloseable {
         advertised = null;
         told = ClusterNames.getDefaultInstance();
         refreshAddresses();
+        conditions.replace(NodeCondition.Type.LAN_DNS, List.of());
     }
 
     /** Also listens on the floating address, which is null unless this node holds it. */
@@ -93,8 +91,33 @@ public final class LanDnsService implements AutoCloseable {
         }
     }
 
+    /** Follows the host's addresses, and starts a check of the upstream servers. To be called every 5 seconds. */
+    public synchronized void check() {
+        refreshAddresses();
+        if (advertised != null && !checking && !executor.isShutdown()) {
+            checking = true;
+            executor.execute(this::checkUpstreams);
+        }
+    }
+
+    private void checkUpstreams() {
+        Optional<NodeCondition> problem = Optional.empty();
+        try {
+            problem = server.checkUpstreams();
+        } finally {
+            report(problem);
+        }
+    }
+
+    private synchronized void report(Optional<NodeCondition> problem) {
+        checking = false;
+        conditions.replace(
+                NodeCondition.Type.LAN_DNS,
+                advertised == null ? List.of() : problem.stream().toList());
+    }
+
     /** Reads this node's LAN addresses again, and listens on them. */
-    public synchronized void refreshAddresses() {
+    private void refreshAddresses() {
         InetAddress address = advertised;
         List<InetAddress> now = address == null ? List.of() : LanAddresses.find(lanInterface, address);
         boolean missing = address != null && now.isEmpty() && !lanInterface.isEmpty();

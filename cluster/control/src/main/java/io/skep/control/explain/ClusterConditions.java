@@ -154,6 +154,7 @@ public final class ClusterConditions {
                     }
                     if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())
                             || condition.getType().equals(NodeCondition.Type.BACKGROUND_WORK.id())
+                            || condition.getType().equals(NodeCondition.Type.LAN_DNS.id())
                             || condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
                             || condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())) {
                         return false;

@@ -14,6 +14,7 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,22 +40,33 @@ final class DnsForwarder {
 
     /** Returns the first response that is neither SERVFAIL nor REFUSED, or else SERVFAIL. */
     byte[] forward(List<Server> servers, DnsQuestion question, boolean datagram) {
+        return forward(servers, question, datagram, (_, _) -> {});
+    }
+
+    /** Also tells {@code outcomes} of each server that was asked, and whether it answered. */
+    byte[] forward(List<Server> servers, DnsQuestion question, boolean datagram, BiConsumer<Server, Boolean> outcomes) {
         for (Server server : servers) {
             try {
                 byte[] answer = datagram ? queryUdp(server, question) : queryTcp(server, question);
-                int code = answer[3] & 0xf;
-                if (code != DnsQuestion.SERVER_FAILURE && code != DnsQuestion.REFUSED) {
+                if (!isError(answer)) {
+                    outcomes.accept(server, true);
                     return answer;
                 }
             } catch (IOException e) {
                 LOG.debug("dns: failed to query upstream server {}: {}", server.address(), e.getMessage());
             }
+            outcomes.accept(server, false);
         }
         return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
     }
 
+    static boolean isError(byte[] answer) {
+        int code = answer[3] & 0xf;
+        return code == DnsQuestion.SERVER_FAILURE || code == DnsQuestion.REFUSED;
+    }
+
     /** Uses a random source port and query id. */
-    private byte[] queryUdp(Server server, DnsQuestion question) throws IOException {
+    byte[] queryUdp(Server server, DnsQuestion question) throws IOException {
         byte[] message = withRandomId(question);
         DatagramChannel opened = server.namespace().run(() -> DatagramChannel.open(family(server)));
         try (DatagramChannel channel = opened) {

@@ -18,6 +18,7 @@ final class DnsQuestion {
     static final int TYPE_A = 1;
     static final int TYPE_PTR = 12;
     static final int TYPE_MX = 15;
+    static final int TYPE_TXT = 16;
     static final int TYPE_AAAA = 28;
     static final int NO_ERROR = 0;
     static final int SERVER_FAILURE = 2;
@@ -68,6 +69,16 @@ final class DnsQuestion {
     /** Returns the whole query without its id. */
     String key() {
         return HexFormat.of().formatHex(message, 2, message.length);
+    }
+
+    /** Builds a query that asks for recursion. */
+    static DnsQuestion of(String name, int type) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.writeBytes(new byte[] {0, 0, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0});
+        out.writeBytes(encoded(name));
+        put(out, type);
+        put(out, CLASS_INTERNET);
+        return parse(out.toByteArray()).orElseThrow();
     }
 
     /** Parses a message; empty unless it is a standard query with one question. */
@@ -143,6 +154,12 @@ final class DnsQuestion {
     /** Builds a PTR response. */
     byte[] pointerResponse(String target, int ttlSeconds, boolean datagram) {
         return answer(List.of(encoded(target)), ttlSeconds, datagram);
+    }
+
+    /** Builds a TXT response of one word, which must not be cached. */
+    byte[] textResponse(String word) {
+        byte[] label = encoded(word);
+        return write(List.of(Arrays.copyOf(label, label.length - 1)), 0, false);
     }
 
     private static byte[] encoded(String name) {

@@ -1,5 +1,6 @@
 package io.skep.network.dns;
 
+import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortUserLookup;
@@ -10,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,19 +23,18 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The DNS server for hosts on the cluster's LAN. It resolves nodes and services under one domain and forwards all other
- * queries to this host's DNS servers.
+ * queries to the {@link LanUpstreams}.
  *
  * <p>It listens only on the node's own addresses, so it does not conflict with resolvers on loopback or on a VM bridge.
  * If the port is in use, it logs the process that has it and retries.
  *
- * <p>Three rules prevent forwarding loops. It never forwards to itself or to the LAN DNS server of another node. It
+ * <p>Three rules prevent forwarding loops. It never forwards to a server that is known to lead back to the cluster. It
  * refuses a query that comes back from an upstream server while that query is in flight. And identical concurrent
  * queries are forwarded only once.
  *
@@ -51,7 +50,8 @@ public final class LanDnsServer implements AutoCloseable {
 
     private final String domain;
     private final List<Subnet> clients;
-    private final Supplier<List<InetSocketAddress>> resolvers;
+    private final UpstreamProbe probe;
+    private final LanUpstreams upstreams;
     private final ExecutorService executor;
     private final int port;
     private final DnsForwarder forwarder = new DnsForwarder();
@@ -67,31 +67,19 @@ public final class LanDnsServer implements AutoCloseable {
      *
      * @param domain the served domain, in lower case
      * @param clients allowed client subnets, in addition to private networks
-     * @param resolvers supplies the upstream servers for each query
      * @param executor virtual threads
      */
-    public LanDnsServer(
-            String domain, List<Subnet> clients, Supplier<List<InetAddress>> resolvers, ExecutorService executor) {
-        this(
-                domain,
-                clients,
-                () -> resolvers.get().stream()
-                        .map(each -> new InetSocketAddress(each, PORT))
-                        .toList(),
-                executor,
-                PORT);
+    public LanDnsServer(String domain, List<Subnet> clients, UpstreamSources sources, ExecutorService executor) {
+        this(domain, clients, sources, executor, PORT);
     }
 
-    /** @param port the port to listen on */
-    LanDnsServer(
-            String domain,
-            List<Subnet> clients,
-            Supplier<List<InetSocketAddress>> resolvers,
-            ExecutorService executor,
-            int port) {
+    /** @param port the port to listen on, and that of the upstream servers */
+    LanDnsServer(String domain, List<Subnet> clients, UpstreamSources sources, ExecutorService executor, int port) {
         this.domain = domain;
         this.clients = List.copyOf(clients);
-        this.resolvers = resolvers;
+        this.probe = new UpstreamProbe(domain);
+        this.upstreams = new LanUpstreams(
+                sources, this::isCluster, server -> probe.test(new InetSocketAddress(server, port)), executor);
         this.executor = executor;
         this.port = port;
     }
@@ -99,6 +87,11 @@ public final class LanDnsServer implements AutoCloseable {
     /** Replaces the served records. */
     public void setZone(LanDnsZone next) {
         directory = next;
+    }
+
+    /** Probes the upstream servers, and returns the condition if none answers. Blocks; call it every 5 seconds. */
+    public Optional<NodeCondition> checkUpstreams() {
+        return upstreams.check();
     }
 
     /** Listens on exactly these host addresses. */
@@ -185,6 +178,10 @@ public final class LanDnsServer implements AutoCloseable {
 
         @Override
         public byte @Nullable [] resolveLocally(DnsQuestion question, boolean datagram) {
+            Optional<byte[]> marker = probe.response(question);
+            if (marker.isPresent()) {
+                return marker.get();
+            }
             if (question.type() == DnsQuestion.TYPE_PTR) {
                 return question.reverseLookupAddress()
                         .flatMap(directory::name)
@@ -208,17 +205,14 @@ public final class LanDnsServer implements AutoCloseable {
 
         @Override
         public byte[] forward(DnsQuestion question, InetAddress client, boolean datagram) {
-            List<InetSocketAddress> all = resolvers.get();
-            if (all.stream().anyMatch(each -> each.getAddress().equals(client)) && isInFlight(question)) {
+            List<InetAddress> all = upstreams.servers();
+            if (all.contains(client) && isInFlight(question)) {
                 // A forwarding loop: the upstream server has sent the query back.
                 return question.emptyResponse(DnsQuestion.REFUSED);
             }
-            List<DnsForwarder.Server> others = new ArrayList<>();
-            for (InetSocketAddress each : all) {
-                if (!isThis(each) && !directory.isServer(each.getAddress())) {
-                    others.add(new DnsForwarder.Server(each, NetworkNamespace.ofProcess()));
-                }
-            }
+            List<DnsForwarder.Server> others = all.stream()
+                    .map(each -> new DnsForwarder.Server(new InetSocketAddress(each, port), NetworkNamespace.ofProcess()))
+                    .toList();
             byte[] answer = forwardDeduplicated(question, others, datagram);
             boolean negative = (answer[3] & 0xf) == DnsQuestion.NO_SUCH_NAME || others.isEmpty();
             // Use the short TTL: clients would cache the NXDOMAIN of public servers for hours.
@@ -228,8 +222,8 @@ public final class LanDnsServer implements AutoCloseable {
         }
     }
 
-    private boolean isThis(InetSocketAddress server) {
-        return server.getPort() == port && listeners.containsKey(server.getAddress());
+    private boolean isCluster(InetAddress server) {
+        return listeners.containsKey(server) || directory.isServer(server);
     }
 
     private static String subject(DnsQuestion question) {
@@ -250,7 +244,7 @@ public final class LanDnsServer implements AutoCloseable {
                 return question.withOriginalId(
                         before.get(SAME_QUESTION_SECONDS, TimeUnit.SECONDS).clone());
             }
-            byte[] answer = forwarder.forward(others, question, datagram);
+            byte[] answer = forwarder.forward(others, question, datagram, (server, answered) -> upstreams.recordQuery(server.address().getAddress(), answered));
             mine.complete(answer);
             return answer;
         } catch (InterruptedException e) {

@@ -15,7 +15,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -35,17 +34,19 @@ final class LanDnsServerTest {
     /** Not 127.0.0.1, where the connections of other tests take ports at any time. */
     private static final InetAddress HERE = Subnet.address("127.0.53.1");
 
+    private static final InetAddress ROUTER = Subnet.address("127.0.53.2");
+    private static final InetAddress OUTSIDE = Subnet.address("127.0.53.3");
     private static final byte[] ELSEWHERE = {(byte) 192, 0, 2, 7};
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-    private final List<InetSocketAddress> resolvers = new ArrayList<>();
+    private final FakeUpstreamSources sources = new FakeUpstreamSources();
     private int port;
     private LanDnsServer server;
 
     @BeforeEach
     void start() throws IOException {
         port = freePort();
-        server = new LanDnsServer("home", List.of(), () -> resolvers, executor, port);
+        server = new LanDnsServer("home", List.of(), sources, executor, port);
         server.setZone(new LanDnsZone(
                 List.of(new LanDnsZone.Node("ant", List.of(Subnet.address("192.168.1.11")), true, true, true)),
                 List.of(),
@@ -83,9 +84,12 @@ final class LanDnsServerTest {
     }
 
     private byte[] ask(String name, int type) throws IOException {
-        try (DatagramSocket client = new DatagramSocket(0, HERE)) {
+        return ask(HERE, question(name, type));
+    }
+
+    private byte[] ask(InetAddress from, byte[] question) throws IOException {
+        try (DatagramSocket client = new DatagramSocket(0, from)) {
             client.setSoTimeout(30_000);
-            byte[] question = question(name, type);
             client.send(new DatagramPacket(question, question.length, HERE, port));
             DatagramPacket answer = new DatagramPacket(new byte[512], 512);
             client.receive(answer);
@@ -99,16 +103,17 @@ final class LanDnsServerTest {
 
     /** Starts an upstream server that responds to each query with one address or NXDOMAIN. */
     private DatagramSocket resolver(AtomicInteger asked) throws IOException {
-        DatagramSocket socket = new DatagramSocket(0, HERE);
-        resolvers.add(new InetSocketAddress(HERE, socket.getLocalPort()));
+        DatagramSocket socket = new DatagramSocket(port, OUTSIDE);
         executor.execute(() -> {
             DatagramPacket packet = new DatagramPacket(new byte[512], 512);
             try {
                 while (true) {
                     socket.receive(packet);
-                    asked.incrementAndGet();
                     DnsQuestion question = DnsQuestion.parse(Arrays.copyOf(packet.getData(), packet.getLength()))
                             .orElseThrow();
+                    if (question.type() == DnsQuestion.TYPE_A) {
+                        asked.incrementAndGet();
+                    }
                     byte[] answer = question.name().startsWith("www")
                             ? question.addressResponse(List.of(InetAddress.getByAddress(ELSEWHERE)), 3600, true)
                             : question.emptyResponse(DnsQuestion.NO_SUCH_NAME);
@@ -149,6 +154,7 @@ final class LanDnsServerTest {
     @Test
     void forwardsOtherNamesUpstream() throws IOException {
         AtomicInteger asked = new AtomicInteger();
+        sources.configured = List.of(OUTSIDE);
         try (DatagramSocket _ = resolver(asked)) {
             assertThat(ask("www.example.org", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
             assertThat(ask("www.home", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
@@ -159,32 +165,55 @@ final class LanDnsServerTest {
         }
     }
 
+    /** Starts a router that forwards to the server under test, and drops the queries of other types. */
+    private DatagramSocket router(int type, AtomicInteger passed) throws IOException {
+        DatagramSocket socket = new DatagramSocket(port, ROUTER);
+        executor.execute(() -> {
+            DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+            try {
+                while (true) {
+                    socket.receive(packet);
+                    byte[] query = Arrays.copyOf(packet.getData(), packet.getLength());
+                    if (DnsQuestion.parse(query).orElseThrow().type() == type) {
+                        passed.incrementAndGet();
+                        byte[] answer = ask(ROUTER, query);
+                        socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+                    }
+                }
+            } catch (IOException e) {
+                // The test is over.
+            }
+        });
+        return socket;
+    }
+
     @Test
     void preventsForwardingLoops() throws IOException {
-        resolvers.add(new InetSocketAddress(HERE, port));
+        sources.configured = List.of(HERE);
         assertThat(code(ask("www.example.org", DnsQuestion.TYPE_A)))
                 .as("the server itself is the only resolver")
                 .isEqualTo(DnsQuestion.SERVER_FAILURE);
-        resolvers.clear();
+
+        sources.configured = List.of(ROUTER);
         AtomicInteger passed = new AtomicInteger();
-        try (DatagramSocket circle = new DatagramSocket(0, HERE)) {
-            resolvers.add(new InetSocketAddress(HERE, circle.getLocalPort()));
-            executor.execute(() -> {
-                try {
-                    DatagramPacket packet = new DatagramPacket(new byte[512], 512);
-                    circle.receive(packet);
-                    passed.incrementAndGet();
-                    byte[] answer = ask("www.example.org", DnsQuestion.TYPE_A);
-                    answer[0] = packet.getData()[0];
-                    answer[1] = packet.getData()[1];
-                    circle.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
-                } catch (IOException e) {
-                    // The test is over.
-                }
-            });
+        try (DatagramSocket _ = router(DnsQuestion.TYPE_A, passed)) {
             assertThat(code(ask("www.example.org", DnsQuestion.TYPE_A))).isEqualTo(DnsQuestion.SERVER_FAILURE);
         }
         assertThat(passed).hasValue(1);
+    }
+
+    @Test
+    void bypassesARouterThatForwardsBackToIt() throws IOException {
+        try (DatagramSocket _ = resolver(new AtomicInteger());
+                DatagramSocket _ = router(DnsQuestion.TYPE_TXT, new AtomicInteger())) {
+            sources.configured = List.of(OUTSIDE);
+            assertThat(server.checkUpstreams()).isEmpty();
+
+            sources.configured = List.of(ROUTER);
+            assertThat(server.checkUpstreams()).isEmpty();
+
+            assertThat(ask("www.example.org", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
+        }
     }
 
     @Test

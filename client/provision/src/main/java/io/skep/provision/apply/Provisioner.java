@@ -87,7 +87,7 @@ public final class Provisioner {
 
     /** Observes the hosts and returns the plan. Changes nothing. */
     public ClusterPlan plan() throws IOException {
-        return AddressCheck.between(hosts).extend(planChanges());
+        return DataRootCheck.extend(AddressCheck.between(hosts).extend(planChanges()), hosts);
     }
 
     private ClusterPlan planChanges() throws IOException {

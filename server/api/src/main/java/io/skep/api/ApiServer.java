@@ -41,6 +41,7 @@ import io.skep.api.distribution.RegistryListener;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.common.ApiVersion;
+import io.skep.common.NodeConditions;
 import io.skep.common.Timings;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
@@ -71,6 +72,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -118,19 +120,24 @@ public final class ApiServer implements AutoCloseable {
      * @param containers the container engine, or null if this node has none
      */
     public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers) {
-        this(engine, node, containers, (_, _) -> {});
+        this(engine, node, containers, (_, _) -> {}, new NodeConditions(InstantSource.system()));
     }
 
     /**
-     * Creates a server that also forwards its audit log.
+     * Creates a server that also forwards its audit log, and reports its problems as node conditions.
      *
      * @param auditCopy receives each audit log line
      */
-    public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers, AuditLog.Forwarder auditCopy) {
+    public ApiServer(
+            EngineInfo engine,
+            SwarmNode node,
+            @Nullable Engine containers,
+            AuditLog.Forwarder auditCopy,
+            NodeConditions conditions) {
         this.node = node;
         this.engineEvents = containers == null ? () -> {} : containers.events().listen(events::add);
         this.scoped = new ScopedSockets(engine.dataRoot().resolve("sockets"), node::access, this::listenFor);
-        this.registryListener = new RegistryListener(this::registrySettings, this::listenForRegistry);
+        this.registryListener = new RegistryListener(this::registrySettings, this::listenForRegistry, conditions);
         this.authenticator = new RequestAuthenticator(
                 node,
                 new AuditLog(engine.auditFile(), auditCopy),

@@ -176,7 +176,7 @@ final class Daemon {
                 register("listeners", new ApiListeners(configuration, serviceManager, serverCertificates));
         NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
         EngineInfo info = engineInfo(dataDirectory.engineId());
-        ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy()));
+        ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy(), conditions));
         // Closed before the API server, so that requests are still served during the leadership transfer.
         swarmNode = register("node", node);
         EngineExecutor tasks = executor;
@@ -353,8 +353,8 @@ final class Daemon {
                         lan.clients(),
                         lan.interfaceName(),
                         configuration.engine().networks().dns(),
- configuration.dataRoot(),
- conditions));
+                        configuration.dataRoot(),
+                        conditions));
         schedule(LAN_CHECK, names::check);
         return names;
     }

@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LanDnsService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanDnsService.class);
+    private static final String PORT_SUBJECT = "lan-dns";
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final NodeConditions conditions;
@@ -131,7 +132,14 @@ public final class LanDnsService implements AutoCloseable {
             own = now;
             publish();
         }
-        server.listen(Stream.concat(now.stream(), Stream.ofNullable(floating)).toList());
+        server.listen(Stream.concat(now.stream(), Stream.ofNullable(floating)).toList())
+                .ifPresentOrElse(
+                        failure -> conditions.raise(new NodeCondition(
+                                NodeCondition.Type.PORT_CONFLICT,
+                                PORT_SUBJECT,
+                                failure,
+                                "stop that program, limit it to other addresses, or remove lan-domain from this node")),
+                        () -> conditions.clear(NodeCondition.Type.PORT_CONFLICT, PORT_SUBJECT));
     }
 
     private void publish() {

@@ -8,6 +8,7 @@ import io.skep.provision.inventory.ApiSettings;
 import io.skep.provision.inventory.AutomationSections;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
+import io.skep.provision.plan.HostPlan;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,6 +58,9 @@ public final class AutomationSetup {
         setup.problems.addAll(plan.problems());
         setup.warnings.addAll(plan.warnings());
         setup.compare(wanted);
+        if (Boolean.TRUE.equals(wanted.registry())) {
+            setup.checkRegistryPort(plan.hosts());
+        }
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
         steps.putAll(plan.steps());
         if (!setup.changes.isEmpty()) {
@@ -122,13 +126,29 @@ public final class AutomationSetup {
     }
 
     private void compareRegistry(boolean enabled) throws IOException {
-        JsonView current = api == null ? JsonView.EMPTY : api.find(REGISTRY);
+        JsonView current = registry();
         if (current.flag("Enabled") != enabled) {
-            long port = current.number("Port") == 0 ? REGISTRY_PORT : current.number("Port");
             changes.add(new Change(
                     (enabled ? "start" : "stop") + " the cluster registry",
-                    ApiRequest.post(REGISTRY, Map.of("Enabled", enabled, "Port", port))));
+                    ApiRequest.post(REGISTRY, Map.of("Enabled", enabled, "Port", port(current)))));
         }
+    }
+
+    private JsonView registry() throws IOException {
+        return api == null ? JsonView.EMPTY : api.find(REGISTRY);
+    }
+
+    private static long port(JsonView registry) {
+        return registry.number("Port") == 0 ? REGISTRY_PORT : registry.number("Port");
+    }
+
+    private void checkRegistryPort(List<HostPlan> hosts) throws IOException {
+        String port = port(registry()) + "/tcp";
+        hosts.stream()
+                .filter(host -> host.host().runsSkep())
+                .flatMap(host -> host.portInUse("127.0.0.1", port).stream())
+                .forEach(conflict -> warnings.add(conflict + ", so that host cannot use the cluster registry; stop that"
+                        + " program, or choose another port with skep registry up --port PORT"));
     }
 
     private void compareAll(String path, String noun, Map<String, ApiSettings> wanted) throws IOException {

@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The observed state of a host, apart from its daemon.
@@ -16,7 +18,8 @@ import java.util.Set;
  * @param sshAddress the host's end of the ssh connection; empty if unknown
  * @param addresses with their prefix lengths
  * @param routes IPv4, without the default route
- * @param listeners the name of the process on each port, by keys such as {@code 2377/tcp}
+ * @param listeners the name of the process on each port, by keys such as {@code 2377/tcp} and, on Linux, also
+ *     {@code 127.0.0.53:53/udp}
  * @param missingPackages Debian's names of the programs that Skep uses and the host lacks
  * @param firewall the name of the active firewall; empty if there is none
  * @param runningUnits those of {@code skepd} and {@code docker} that are running
@@ -63,5 +66,19 @@ public record MachineFacts(
 
     public boolean owns(String address) {
         return addresses.stream().anyMatch(own -> own.address().equals(address));
+    }
+
+    /**
+     * Returns the name of the process that keeps another from binding an address and port; it is empty if unknown.
+     *
+     * @param port such as {@code 53/udp}
+     */
+    public Optional<String> listenerAt(String address, String port) {
+        Stream<String> conflicting = address.contains(":")
+                ? Stream.of("[" + address + "]", "[::]", "*")
+                : Stream.of(address, "[::ffff:" + address + "]", "0.0.0.0", "*");
+        return conflicting
+                .flatMap(each -> Stream.ofNullable(listeners.get(each + ":" + port)))
+                .findFirst();
     }
 }

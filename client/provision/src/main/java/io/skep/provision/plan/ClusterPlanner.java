@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the cluster file with what was observed. It does no I/O. */
@@ -165,6 +166,20 @@ public final class ClusterPlanner {
             warnings.add(name + ": every certificate of the cluster's CA controls this Docker Engine on port "
                     + DaemonSettings.API_PORT + ", also a viewer's or a revoked one; skep cluster apply restricts it to"
                     + " the owner's certificate, and restarts Docker");
+        }
+        if (host.host().runsSkep() && host.settings().values().get("lan-domain") instanceof String) {
+            String link = host.settings().values().get("lan-interface") instanceof String named
+                    ? named
+                    : AddressPlanner.link(host.facts().machine(), host.address());
+            host.facts().machine().addresses().stream()
+                    .filter(own -> own.link().equals(link))
+                    .flatMap(own ->
+                            Stream.of("53/udp", "53/tcp").flatMap(port -> host.portInUse(own.address(), port).stream()))
+                    .findFirst()
+                    .ifPresent(
+                            conflict -> warnings.add(
+                                    conflict
+                                            + ", so the LAN DNS cannot start there; stop that program, or limit it to other addresses"));
         }
         ClusterNode node = host.node();
         host.replaced().stream()

@@ -2,10 +2,12 @@ package io.skep.provision.plan;
 
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.host.HostFacts;
+import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.inventory.InventoryHost;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,5 +38,14 @@ public record HostPlan(
     /** Returns whether the cluster relies on the daemon, so that it must not restart together with others. */
     public boolean isServing() {
         return node != null && node.ready();
+    }
+
+    /** Returns a warning's start if a program other than skepd has a port, such as {@code 53/udp}, on an address. */
+    public Optional<String> portInUse(String on, String port) {
+        MachineFacts machine = facts.machine();
+        return machine.listenerAt(on, port)
+                .filter(process -> !(machine.runningUnits().contains("skepd") && process.matches("java|skepd")))
+                .map(process ->
+                        host.name() + ": port " + port + " is in use" + (process.isEmpty() ? "" : " by " + process));
     }
 }

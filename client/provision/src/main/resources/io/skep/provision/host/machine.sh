@@ -28,6 +28,9 @@ fi
   # The last is the oldest. A child that is being spawned has the socket too, under another name.
   process=${users##*\(\"}
   echo "listener ${local##*:}/$protocol ${process%%\"*}"
+  # The address may have an interface, as in 127.0.0.53%lo:53 and [fe80::1]%eth0:53.
+  address=${local%:*}
+  echo "listener ${address%\%*}:${local##*:}/$protocol ${process%%\"*}"
 done
 
 modules=/lib/modules/$(uname -r)

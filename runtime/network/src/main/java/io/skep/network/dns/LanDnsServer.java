@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * queries to the {@link LanUpstreams}.
  *
  * <p>It listens only on the node's own addresses, so it does not conflict with resolvers on loopback or on a VM bridge.
- * If the port is in use, it logs the process that has it and retries.
+ * If the port is in use, it names the process that has it and retries.
  *
  * <p>Three rules prevent forwarding loops. It never forwards to a server that is known to lead back to the cluster. It
  * refuses a query that comes back from an upstream server while that query is in flight. And identical concurrent
@@ -94,10 +94,15 @@ public final class LanDnsServer implements AutoCloseable {
         return upstreams.check();
     }
 
-    /** Listens on exactly these host addresses. */
-    public synchronized void listen(List<InetAddress> addresses) {
+    /**
+     * Listens on exactly these host addresses.
+     *
+     * @return why that failed on one of them for the second time; the first time, the host may just have lost it
+     */
+    public synchronized Optional<String> listen(List<InetAddress> addresses) {
+        Optional<String> lasting = Optional.empty();
         if (closed) {
-            return;
+            return lasting;
         }
         for (InetAddress gone : List.copyOf(listeners.keySet())) {
             if (!addresses.contains(gone)) {
@@ -117,9 +122,12 @@ public final class LanDnsServer implements AutoCloseable {
                 String obstacle = String.valueOf(e.getMessage());
                 if (!obstacle.equals(bindErrors.put(address, obstacle))) {
                     LOG.warn("lan dns: failed to listen on {}, will retry: {}", Subnet.text(address), obstacle);
+                } else if (lasting.isEmpty()) {
+                    lasting = Optional.of("the LAN DNS cannot listen on " + Subnet.text(address) + ": " + obstacle);
                 }
             }
         }
+        return lasting;
     }
 
     private DnsListener open(InetAddress address) throws IOException {
@@ -211,7 +219,8 @@ public final class LanDnsServer implements AutoCloseable {
                 return question.emptyResponse(DnsQuestion.REFUSED);
             }
             List<DnsForwarder.Server> others = all.stream()
-                    .map(each -> new DnsForwarder.Server(new InetSocketAddress(each, port), NetworkNamespace.ofProcess()))
+                    .map(each ->
+                            new DnsForwarder.Server(new InetSocketAddress(each, port), NetworkNamespace.ofProcess()))
                     .toList();
             byte[] answer = forwardDeduplicated(question, others, datagram);
             boolean negative = (answer[3] & 0xf) == DnsQuestion.NO_SUCH_NAME || others.isEmpty();
@@ -244,7 +253,11 @@ public final class LanDnsServer implements AutoCloseable {
                 return question.withOriginalId(
                         before.get(SAME_QUESTION_SECONDS, TimeUnit.SECONDS).clone());
             }
-            byte[] answer = forwarder.forward(others, question, datagram, (server, answered) -> upstreams.recordQuery(server.address().getAddress(), answered));
+            byte[] answer = forwarder.forward(
+                    others,
+                    question,
+                    datagram,
+                    (server, answered) -> upstreams.recordQuery(server.address().getAddress(), answered));
             mine.complete(answer);
             return answer;
         } catch (InterruptedException e) {

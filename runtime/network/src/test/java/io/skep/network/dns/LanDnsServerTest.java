@@ -234,7 +234,9 @@ final class LanDnsServerTest {
     void listensOnlyOnceTcpPortIsFreeToo() throws IOException {
         server.listen(List.of());
         try (ServerSocket _ = new ServerSocket(port, 1, HERE)) {
-            server.listen(List.of(HERE));
+            assertThat(server.listen(List.of(HERE))).isEmpty();
+            assertThat(server.listen(List.of(HERE)).orElseThrow())
+                    .startsWith("the LAN DNS cannot listen on 127.0.53.1: port " + port + "/tcp is in use by");
             assertThat(PortUserLookup.find("udp", new InetSocketAddress(HERE, port)))
                     .isEmpty();
         }

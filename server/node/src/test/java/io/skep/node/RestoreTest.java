@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.state.RehearsalState;
 import io.skep.backup.state.RestoredCluster;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.node.SwarmNode.LocalState;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -108,6 +110,29 @@ final class RestoreTest {
         assertThat(hosts.cluster(3).read().secrets().values())
                 .extracting(secret -> secret.getSpec().getAnnotations().getName())
                 .containsExactlyInAnyOrder("kept", "added");
+    }
+
+    @Test
+    void aRehearsalAdmitsOnlyItsOwnNodes() throws Exception {
+        hosts.formManagers(1);
+        StateBackup backup = hosts.node(1).backUp();
+        hosts.start(2);
+        hosts.node(2)
+                .restore(new SwarmNode.RestoreRequest(
+                        hosts.address(2),
+                        hosts.address(2),
+                        "",
+                        backup.createdAt(),
+                        now -> RehearsalState.isolate(
+                                RestoredCluster.prepare(backup, Duration.ZERO, now), now, new SecureRandom()),
+                        false));
+
+        hosts.start(3);
+        String realToken = backup.cluster().getRootCa().getJoinTokens().getManager();
+        assertThatThrownBy(() -> hosts.join(3, 2, realToken)).hasMessageContaining("CA");
+        hosts.join(3, 2, hosts.clusterObject(2).getRootCa().getJoinTokens().getManager());
+        await("the new manager votes", () -> hosts.voters(3) == 2);
+        assertThat(hosts.voters(1)).isEqualTo(1);
     }
 
     private static UnlockKey unlockKey(StateBackup backup) {

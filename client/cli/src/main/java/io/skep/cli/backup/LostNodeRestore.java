@@ -34,6 +34,7 @@ final class LostNodeRestore {
     private final DaemonClient daemon;
     private final CommandContext terminal;
     private final Map<String, String> replacements;
+    private final @Nullable String spareId;
     private final @Nullable Instant at;
     private final Set<String> replacedIds = new HashSet<>();
     private final Set<String> failedVolumes = new TreeSet<>();
@@ -68,12 +69,14 @@ final class LostNodeRestore {
      * Prepares the restore.
      *
      * @param replacements maps lost nodes to new ones, by name or ID; other nodes are matched by host name
+     * @param spareId in a rehearsal, the node that replaces those other nodes
      */
     LostNodeRestore(
-            DaemonClient daemon, CommandContext terminal, Map<String, String> replacements, @Nullable Instant at) {
+            DaemonClient daemon, CommandContext terminal, Map<String, String> replacements, @Nullable String spareId, @Nullable Instant at) {
         this.daemon = daemon;
         this.terminal = terminal;
         this.replacements = replacements;
+        this.spareId = spareId;
         this.at = at;
     }
 
@@ -117,7 +120,7 @@ final class LostNodeRestore {
                     || (owned.isEmpty() && lost.labels().isEmpty())) {
                 continue;
             }
-            String wanted = replacements.getOrDefault(lost.id(), replacements.getOrDefault(lost.name(), lost.name()));
+            String wanted = replacements.getOrDefault(lost.id(), replacements.getOrDefault(lost.name(), spareId != null ? spareId : lost.name()));
             List<Member> found = nodes.stream()
                     .filter(node -> node.isReady() && node.matches(wanted))
                     .toList();
@@ -202,8 +205,10 @@ final class LostNodeRestore {
             String name = text(volume, "Name");
             String owner = text(volume, "NodeID");
             if (text(volume, "Kind").equals("shared")) {
-                say("Volume " + name + " is shared. If its file system was lost too, run: skep volume restore " + name
-                        + " --to NODE");
+                say("Volume " + name + " is shared"
+                        + (spareId != null
+                                ? ", so a rehearsal does not restore it."
+                                : ". If its file system was lost too, run: skep volume restore " + name + " --to NODE"));
             } else if (isPinned(volume)
                     && !owner.isEmpty()
                     && nodes.stream().noneMatch(node -> node.id().equals(owner) && node.isReady())) {

@@ -39,7 +39,8 @@ import picocli.CommandLine.Parameters;
         description = "Restore a cluster from a backup, with this node as its only manager.",
         footer = {
             "skep backup restore cluster.age --advertise-addr 192.168.1.11 --dry-run",
-            "skep backup restore --repository /mnt/backup/skep --volumes"
+            "skep backup restore --repository /mnt/backup/skep --volumes",
+            "skep backup restore --repository /mnt/backup/skep --volumes --rehearsal"
         },
         mixinStandardHelpOptions = true)
 public final class RestoreCommand implements Callable<Integer> {
@@ -68,6 +69,12 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Option(names = "--dry-run", description = "List what would change, and change nothing")
     private boolean dryRun;
+
+    @Option(
+            names = "--rehearsal",
+            description = "Test the backup while the real cluster runs: without its nodes, floating address,"
+                    + " notifications, automatic deployments, certificate orders, scheduled jobs and backups")
+    private boolean rehearsal;
 
     @Option(names = "--advertise-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
     private String advertiseAddress = "";
@@ -127,16 +134,19 @@ public final class RestoreCommand implements Callable<Integer> {
         byte[] content = file != null ? keys.decrypt(file, terminal) : fetch(Objects.requireNonNull(repository));
         StateBackup backup = BackupKeyOptions.naming(
                 file != null ? file : "the repository", () -> StateBackup.decode(new ByteArrayInputStream(content)));
+        rehearsal |= backup.cluster().getRehearsal();
         if (volumes) {
             requireVolumeBackups(backup);
         }
         if (volumes && !dryRun && isManagerOf(backup)) {
+            requireSameMode();
             terminal.out().println("This node manages that cluster already, so its state stays as it is.");
         } else {
             restoreState(backup, content, repository);
         }
         if (volumes && !dryRun) {
-            new LostNodeRestore(daemon, terminal, replacements, at).run(nodeTimeout);
+            String spareId = rehearsal ? daemon.api().get("/info").text("Swarm", "NodeID") : null;
+            new LostNodeRestore(daemon, terminal, replacements, spareId, at).run(nodeTimeout);
         }
         return CommandLine.ExitCode.OK;
     }
@@ -160,15 +170,35 @@ public final class RestoreCommand implements Callable<Integer> {
         return backup.cluster().getId().equals(daemon.api().get("/info").text("Swarm", "Cluster", "ID"));
     }
 
-    private void restoreState(StateBackup backup, byte[] content, @Nullable Map<String, String> repository)
-            throws IOException {
+    /** A rehearsal has the real cluster's ID. */
+    private void requireSameMode() throws IOException {
+        if (daemon.api().get(BackupCommand.PATH).flag("Rehearsal") != rehearsal) {
+            throw new IOException(
+                    rehearsal
+                            ? "this node manages the real cluster; rehearse on a host that is in no swarm"
+                            : "this node runs a rehearsal; add --rehearsal to continue it, or end it with \"docker swarm"
+                                    + " leave --force\"");
+        }
+    }
+
+    private JsonView upload(byte[] content, boolean preview) throws IOException {
         QueryStringEncoder request = new QueryStringEncoder("/skep/restore");
-        request.addParam("dryRun", Boolean.toString(dryRun));
+        request.addParam("dryRun", Boolean.toString(preview));
+        request.addParam("rehearsal", Boolean.toString(rehearsal));
         request.addParam("advertiseAddr", advertiseAddress);
         request.addParam("listenAddr", listenAddress);
         request.addParam("dataPathAddr", dataPathAddress);
         request.addParam("waitSeconds", Long.toString(workerTimeout.toSeconds()));
-        JsonView result = daemon.api().upload(request.toString(), content);
+        return daemon.api().upload(request.toString(), content);
+    }
+
+    private void restoreState(StateBackup backup, byte[] content, @Nullable Map<String, String> repository)
+            throws IOException {
+        // Skep 0.3 ignores the parameter, and would restore for real.
+        if (rehearsal && !upload(content, true).flag("Rehearsal")) {
+            throw new IOException("this node's Skep is too old for --rehearsal; upgrade it first");
+        }
+        JsonView result = upload(content, dryRun);
         if (format.isJson()) {
             terminal.printJson(result);
             return;
@@ -182,7 +212,7 @@ public final class RestoreCommand implements Callable<Integer> {
                         dryRun
                                 ? "Dry run: nothing was changed."
                                 : "Restored. This node (" + JsonFields.text(result, "NodeID")
-                                        + ") is now the only manager.");
+                                        + ") is now the only manager" + (rehearsal ? " of a rehearsal." : "."));
         if (!dryRun) {
             finish(backup, repository);
         }

@@ -7,6 +7,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -38,14 +39,22 @@ final class BackupCommands {
         }
         switch (command.getChangeCase()) {
             case BACK_UP_VOLUME -> {
+                Rehearsal.refuse(transaction.state(), "back up a volume");
                 return CommandResults.ofId(
                         VolumeJobs.startBackup(transaction, now, command.getBackUpVolume(), ids.nextId()));
             }
             case RESTORE_VOLUME -> {
+                VolumeRecord volume = transaction.state().volumes().get(command.getRestoreVolume().getVolume());
+                if (volume != null && volume.getKind() == VolumeRecord.Kind.SHARED) {
+                    Rehearsal.refuse(transaction.state(), "restore a shared volume");
+                }
                 return CommandResults.ofId(
                         VolumeJobs.startRestore(transaction, now, command.getRestoreVolume(), ids.nextId()));
             }
             case SETTINGS -> {
+                if (command.getSettings().getIntervalSeconds() > 0) {
+                    Rehearsal.refuse(transaction.state(), "schedule backups");
+                }
                 // The nodes' key identifies a repository, also after it was moved or copied.
                 if (!keyId(command.getSettings()).equals(keyId(backups.getSettings()))) {
                     forgetResults(transaction, now, backups);

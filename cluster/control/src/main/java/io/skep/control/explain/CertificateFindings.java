@@ -7,6 +7,7 @@ import io.skep.control.certificate.CertificateNeed;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.OrderBackoff;
 import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.model.Rehearsal;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.CertificateAttempt;
@@ -38,10 +39,12 @@ public final class CertificateFindings {
     private record Cause(String text, String fix) {}
 
     private final CertificateSources sources;
+    private final boolean rehearsal;
     private final Instant now;
 
     public CertificateFindings(ClusterState state, Instant now) {
         this.sources = new CertificateSources(state, RouteTable.of(state));
+        this.rehearsal = Rehearsal.isActive(state);
         this.now = now;
     }
 
@@ -51,6 +54,9 @@ public final class CertificateFindings {
         CertificateAttempt attempt = need.attempt(record);
         Optional<String> served = sources.served(host).map(this::summary);
         if (need.source().getType() == CertificateSource.Type.NONE) {
+            if (rehearsal) {
+                return new Report(served.orElse("none"), "", List.of());
+            }
             return new Report(
                     served.orElse("none"),
                     (served.isPresent() ? "its certificate will not be renewed" : "it has no certificate")

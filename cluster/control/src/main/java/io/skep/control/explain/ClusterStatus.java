@@ -56,6 +56,7 @@ public final class ClusterStatus {
         this.visible = visible;
         this.members = members;
         this.now = now;
+        findings.addAll(RehearsalFindings.of(state, visible));
         addQuorum();
         addNodes();
         this.healthyServices = addServices();

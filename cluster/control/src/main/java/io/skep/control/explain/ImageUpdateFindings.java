@@ -8,6 +8,7 @@ import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.image.UpdateOutlook;
 import io.skep.control.image.WatchedService;
+import io.skep.control.model.Rehearsal;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ImageCheck;
@@ -26,6 +27,9 @@ public final class ImageUpdateFindings {
     private ImageUpdateFindings() {}
 
     public static List<StatusFinding> of(ClusterState state, ClusterState visible, Instant now) {
+        if (Rehearsal.isActive(state)) {
+            return List.of();
+        }
         List<StatusFinding> findings = new ArrayList<>();
         Map<String, String> outages = new TreeMap<>();
         for (WatchedService watched : WatchedService.all(state)) {

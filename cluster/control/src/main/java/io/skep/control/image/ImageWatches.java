@@ -3,6 +3,7 @@ package io.skep.control.image;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.Rehearsal;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -36,6 +37,7 @@ public final class ImageWatches {
         ImageUpdatePolicy policy = validPolicy(state, before, service);
         // A rollback can bring back a label that an earlier release stored, without passing the feature gate.
         if (policy == null
+                || Rehearsal.isActive(state)
                 || (command.getUpdateService().getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
                         && FeatureLevel.inUse(state) < SkepLabel.UPDATE.level())) {
             return result;

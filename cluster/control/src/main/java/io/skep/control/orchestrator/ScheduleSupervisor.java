@@ -8,6 +8,7 @@ import io.skep.control.job.JobSchedule;
 import io.skep.control.job.RunProgress;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.Rehearsal;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -107,7 +108,7 @@ public final class ScheduleSupervisor implements Loop {
             }
         }
         boolean deferred = StackUpdates.defersRuns(transaction.state(), job);
-        if (JobSchedule.isSuspended(job)) {
+        if (JobSchedule.isSuspended(job) || Rehearsal.isActive(transaction.state())) {
             // Without handled times, the times that pass meanwhile do not count as missed when it resumes.
             changed.getScheduleBuilder().clearHandled().clearQueued();
             scheduled.put(job.getId(), schedule.cron().next(wallClock));

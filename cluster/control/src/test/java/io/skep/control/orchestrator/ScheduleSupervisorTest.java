@@ -113,6 +113,20 @@ class ScheduleSupervisorTest {
     }
 
     @Test
+    void aRehearsalRunsJobsOnlyOnRequest() {
+        create();
+        cluster.change(transaction -> transaction.put(
+                Kind.CLUSTER,
+                Objects.requireNonNull(transaction.state().cluster()).toBuilder()
+                        .setRehearsal(true)
+                        .build()));
+        cluster.advance(MINUTE.multipliedBy(3));
+        assertThat(runs()).isEmpty();
+        assertThat(run(false)).isNull();
+        assertThat(tasks()).hasSize(1);
+    }
+
+    @Test
     void firesOnScheduleAndNotOnCreateUpdateOrRollback() {
         create();
         update(_ -> {});

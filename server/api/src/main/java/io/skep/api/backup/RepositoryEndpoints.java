@@ -23,6 +23,7 @@ import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.common.Times;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.RestoreTarget;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
@@ -141,6 +142,9 @@ public final class RepositoryEndpoints {
             }
             if (created) {
                 out.flag("Created", true);
+            }
+            if (Rehearsal.isActive(state)) {
+                out.flag("Rehearsal", true);
             }
             time(out, "NextRun", status.nextRun());
             out.array("Steps", status.steps(), (item, step) -> {

@@ -11,6 +11,7 @@ import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePublicKey;
 import io.skep.backup.state.LocalBackups;
+import io.skep.backup.state.RehearsalState;
 import io.skep.backup.state.RestorePlan;
 import io.skep.backup.state.RestoredCluster;
 import io.skep.common.Times;
@@ -18,6 +19,7 @@ import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,16 +79,20 @@ public final class StateBackupEndpoints {
 
     private Reply restore(Call call) {
         boolean dryRun = call.strictFlag("dryRun");
-        Duration workerTimeout = workerTimeout(call.query("waitSeconds"));
         StateBackup backup;
         try {
             backup = StateBackup.decode(call.input());
         } catch (IOException e) {
             throw new ApiException(400, String.valueOf(e.getMessage()));
         }
+        boolean rehearsal = call.strictFlag("rehearsal") || backup.cluster().getRehearsal();
+        Duration workerTimeout = rehearsal ? Duration.ZERO : workerTimeout(call.query("waitSeconds"));
         ClusterAccess cluster = node.cluster();
-        List<String> changes = RestorePlan.describe(
-                backup, cluster == null ? ClusterState.empty() : cluster.localState(), workerTimeout);
+        List<String> changes = new ArrayList<>(RestorePlan.describe(
+                backup, cluster == null ? ClusterState.empty() : cluster.localState(), workerTimeout));
+        if (rehearsal) {
+            changes.addAll(RehearsalState.describe(backup.state()));
+        }
         List<String> warnings = new ArrayList<>();
         if (dryRun && !node.status().nodeId().isEmpty()) {
             warnings.add("this node is part of a swarm; restore on another host, or leave the swarm first");
@@ -101,10 +107,14 @@ public final class StateBackupEndpoints {
                 call.query("advertiseAddr"),
                 call.query("dataPathAddr"),
                 backup.createdAt(),
-                now -> RestoredCluster.prepare(backup, workerTimeout, now),
+                now -> {
+                    ClusterState restored = RestoredCluster.prepare(backup, workerTimeout, now);
+                    return rehearsal ? RehearsalState.isolate(restored, now, new SecureRandom()) : restored;
+                },
                 dryRun));
         return Reply.json(JsonOut.object(out -> {
             out.textOrOmit("NodeID", nodeId);
+            out.flag("Rehearsal", rehearsal);
             out.texts("Changes", changes);
             out.texts("Warnings", warnings);
         }));

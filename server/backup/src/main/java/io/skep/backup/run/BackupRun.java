@@ -5,6 +5,7 @@ import io.skep.backup.run.BackupRunner.Result;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
@@ -72,6 +73,7 @@ public final class BackupRun {
 
     /** Runs the steps, but stops waiting for slow volumes after a time limit. Their backups continue on their nodes. */
     List<Result> run(List<String> volumes, List<String> kinds, Duration limit) throws InterruptedException {
+        Rehearsal.refuse(cluster.localState(), "write to or lock the backup repository");
         CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
         Thread worker = Thread.currentThread();
         Thread watcher = Thread.ofVirtual().name("backup-cancel").start(() -> watch(worker, interrupted));

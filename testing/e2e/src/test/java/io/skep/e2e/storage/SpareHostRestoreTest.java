@@ -1,0 +1,140 @@
+package io.skep.e2e.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Restores a cluster with a floating address, a heartbeat and a followed stack on a spare host. The stack's branch has
+ * moved since the backup.
+ */
+@ExtendWith(FailureDiagnostics.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class SpareHostRestoreTest {
+    private final Lab lab = new Lab("spare");
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost real = lab.add(1);
+    private final LabHost spare = lab.add(2);
+    private final String floating = lab.net() + ".200";
+    private final Path project = lab.state().resolve("shop");
+    private final String repository = "--repository=" + lab.state().resolve("repository");
+    private final Path password = lab.state().resolve("password");
+    private final Set<String> heartbeatSenders = ConcurrentHashMap.newKeySet();
+    private final HttpServer monitor = HttpServer.create();
+
+    SpareHostRestoreTest() throws IOException {}
+
+    @BeforeAll
+    void backUp() throws IOException {
+        for (LabHost host : lab.hosts()) {
+            host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
+            host.load(lab.image());
+        }
+        monitor.bind(new InetSocketAddress(lab.gateway(), 0), 0);
+        monitor.createContext("/", exchange -> {
+            heartbeatSenders.add(exchange.getRemoteAddress().getAddress().getHostAddress());
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        monitor.start();
+        swarm.init(real);
+        real.skep("address", "set", floating).expect();
+        String url = "http://" + lab.gateway() + ":" + monitor.getAddress().getPort();
+        real.skep("notify", "add", "monitor", "heartbeat", url).expect();
+        Shell.run("git", "init", "--initial-branch=main", project.toString()).expect();
+        commit(1);
+        real.skep("stack", "follow", "--interval=1h", "shop", "file://" + project)
+                .expect();
+        awaitInTask(real, "echo order >/data/rows; echo $VERSION", "1");
+        Files.writeString(password, "password");
+        real.skep("backup", "configure", repository, "--password-file=" + password)
+                .expect();
+        real.skep("backup", "run").expect();
+        commit(2);
+    }
+
+    @AfterAll
+    void close() {
+        monitor.stop(0);
+        lab.close();
+    }
+
+    private void commit(int version) throws IOException {
+        Files.writeString(project.resolve("compose.yaml"), """
+                services:
+                  db:
+                    image: bb:1
+                    command: sleep 1000
+                    stop_grace_period: 0s
+                    environment: {VERSION: %d}
+                    volumes: ["data:/data"]
+                volumes:
+                  data:
+                """.formatted(version));
+        String git = "git -c user.name=test -c user.email=test@example.org";
+        Shell.run("sh", "-ec", "cd " + project + "; git add .; " + git + " commit -m 'Version " + version + "'")
+                .expect();
+    }
+
+    private static void awaitInTask(LabHost host, String script, String output) {
+        Await.untilEquals("the task prints " + output, LabSwarm.SOON, output, () -> {
+            String container =
+                    host.docker("ps", "-q", "--filter=name=shop_db").out().strip();
+            return host.docker("exec", container, "sh", "-c", script).out().strip();
+        });
+    }
+
+    private Shell.Result restore(LabHost host, String... options) {
+        List<String> command = new ArrayList<>(List.of(
+                "backup",
+                "restore",
+                repository,
+                "--password-file=" + password,
+                "--advertise-addr=" + host.address(),
+                "--volumes"));
+        command.addAll(List.of(options));
+        return host.skep(command.toArray(String[]::new));
+    }
+
+    @Test
+    @Order(1)
+    void aRehearsalLeavesTheRunningClusterAlone() {
+        assertThat(restore(real, "--rehearsal").expectFailure()).contains("this node manages the real cluster");
+
+        assertThat(restore(spare, "--rehearsal").expect())
+                .contains("leave out the floating address", "manager of a rehearsal", "Restored volume shop_data");
+
+        awaitInTask(spare, "echo $VERSION $(cat /data/rows)", "1 order");
+        assertThat(spare.skep("status").out()).contains("this cluster is a rehearsal of a restore");
+        assertThat(spare.skep("address", "status").out()).doesNotContain(floating);
+        assertThat(spare.skep("stack", "following").out()).doesNotContain("shop");
+        assertThat(spare.skep("backup", "run").expectFailure()).contains("is a rehearsal");
+        assertThat(spare.skep("backup", "configure", "--every=1h").expectFailure())
+                .contains("is a rehearsal");
+        assertThat(heartbeatSenders).isNotEmpty().doesNotContain(spare.address());
+        real.skep("status").expect();
+    }
+}

@@ -114,7 +114,7 @@ final class FollowScheduler {
         List<FollowedStack> toPoll = new ArrayList<>();
         List<FollowedStack> toDeploy = new ArrayList<>();
         for (FollowedStack stack : state.followedStacks().values()) {
-            if (!taken.contains(stack.getId()) && FollowStatus.suspension(state, stack) == null) {
+            if (!taken.contains(stack.getId()) && !stack.getPaused() && FollowStatus.suspension(state, stack) == null) {
                 (FollowedStacks.due(stack) == null ? toPoll : toDeploy).add(stack);
             }
         }

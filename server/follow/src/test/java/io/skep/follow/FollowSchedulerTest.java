@@ -4,6 +4,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.follow.FollowTransitions;
 import io.skep.control.follow.FollowedStacks;
 import io.skep.control.model.CommandException;
 import io.skep.manager.runner.FakeManager;
@@ -78,6 +79,19 @@ final class FollowSchedulerTest implements FollowScheduler.Steps {
         head = "second";
         run(11);
         assertThat(steps).endsWith("deploy shop second");
+    }
+
+    @Test
+    void aPausedStackIsNeitherPolledNorDeployed() throws InterruptedException {
+        follow("shop", "main");
+        manager.change(transaction -> FollowTransitions.pause(
+                transaction, manager.now(), FollowedStacks.require(transaction.state(), "shop")));
+        run(30);
+        assertThat(steps).isEmpty();
+
+        manager.change(transaction -> FollowTransitions.resume(transaction, "shop"));
+        run(2);
+        assertThat(steps).containsExactly("poll shop", "deploy shop first");
     }
 
     @Test

@@ -214,6 +214,28 @@ class ImageUpdateStepTest {
     }
 
     @Test
+    void aPausedServiceIsCheckedButUpdatedOnlyAfterItIsResumed() throws Exception {
+        deploy("web", publish("stable"), "digest");
+        put(
+                Kind.IMAGE_WATCH,
+                WatchedService.all(state).getFirst().watch().toBuilder()
+                        .setPaused(true)
+                        .build());
+        String newer = publish("stable");
+        Command.Builder check = Command.newBuilder();
+        check.getUpdateImageWatchesBuilder().getRequestCheckBuilder();
+        execute(check.build());
+        assertThat(advance("1h")).isEmpty();
+        assertThat(outlook().image()).isEqualTo(newer);
+        assertThat(findings()).singleElement().asString().contains("are paused", "skep update run shop_web");
+
+        check.getUpdateImageWatchesBuilder().getRequestCheckBuilder().setResume(true);
+        execute(check.build());
+        assertThat(advance("0")).contains(newer);
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
     void aRateLimitPausesTheWholeRegistryAndIsOneFinding() throws Exception {
         deploy("web", publish("stable"), "digest");
         deploy("db", registry.publish("db", "1", "amd64"), "digest");

@@ -72,7 +72,11 @@ final class LostNodeRestore {
      * @param spareId in a rehearsal, the node that replaces those other nodes
      */
     LostNodeRestore(
-            DaemonClient daemon, CommandContext terminal, Map<String, String> replacements, @Nullable String spareId, @Nullable Instant at) {
+            DaemonClient daemon,
+            CommandContext terminal,
+            Map<String, String> replacements,
+            @Nullable String spareId,
+            @Nullable Instant at) {
         this.daemon = daemon;
         this.terminal = terminal;
         this.replacements = replacements;
@@ -120,7 +124,8 @@ final class LostNodeRestore {
                     || (owned.isEmpty() && lost.labels().isEmpty())) {
                 continue;
             }
-            String wanted = replacements.getOrDefault(lost.id(), replacements.getOrDefault(lost.name(), spareId != null ? spareId : lost.name()));
+            String wanted = replacements.getOrDefault(
+                    lost.id(), replacements.getOrDefault(lost.name(), spareId != null ? spareId : lost.name()));
             List<Member> found = nodes.stream()
                     .filter(node -> node.isReady() && node.matches(wanted))
                     .toList();
@@ -208,7 +213,8 @@ final class LostNodeRestore {
                 say("Volume " + name + " is shared"
                         + (spareId != null
                                 ? ", so a rehearsal does not restore it."
-                                : ". If its file system was lost too, run: skep volume restore " + name + " --to NODE"));
+                                : ". If its file system was lost too, run: skep volume restore " + name
+                                        + " --to NODE"));
             } else if (isPinned(volume)
                     && !owner.isEmpty()
                     && nodes.stream().noneMatch(node -> node.id().equals(owner) && node.isReady())) {

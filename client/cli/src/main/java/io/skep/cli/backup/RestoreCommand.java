@@ -185,6 +185,7 @@ public final class RestoreCommand implements Callable<Integer> {
         QueryStringEncoder request = new QueryStringEncoder("/skep/restore");
         request.addParam("dryRun", Boolean.toString(preview));
         request.addParam("rehearsal", Boolean.toString(rehearsal));
+        request.addParam("pauseDeployments", Boolean.toString(at != null));
         request.addParam("advertiseAddr", advertiseAddress);
         request.addParam("listenAddr", listenAddress);
         request.addParam("dataPathAddr", dataPathAddress);
@@ -207,6 +208,15 @@ public final class RestoreCommand implements Callable<Integer> {
         terminal.out().println("Backup of " + backup.origin());
         JsonFields.texts(result, "Changes").forEach(line -> terminal.out().println("  " + line));
         ResponseText.printWarnings(terminal, result);
+        if (at != null
+                && !result.flag("DeploymentsPaused")
+                && backup.state().followedStacks().size()
+                                + backup.state().imageWatches().size()
+                        > 0) {
+            terminal.err()
+                    .println("WARNING: this node's Skep is too old to pause deployments from git and image updates, so"
+                            + " they install newer versions; upgrade it before a restore with --at");
+        }
         terminal.out()
                 .println(
                         dryRun

@@ -46,9 +46,15 @@ public final class ImageUpdateCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    /** Has the leader query the registries, and returns the named services, or all if there are no names. */
-    static List<JsonView> check(ApiClient api, List<String> names) throws IOException, InterruptedException {
-        List<String> ids = api.post(PATH + "/check", Map.of("Services", names)).strings("IDs");
+    /**
+     * Has the leader query the registries, and returns the named services, or all if there are no names.
+     *
+     * @param resume whether to end the pause that a restore has imposed on their updates
+     */
+    static List<JsonView> check(ApiClient api, List<String> names, boolean resume)
+            throws IOException, InterruptedException {
+        List<String> ids = api.post(PATH + "/check", Map.of("Services", names, "Resume", resume))
+                .strings("IDs");
         return POLL.until(polls -> {
             List<JsonView> services = api.get(PATH).list("Services").stream()
                     .filter(service -> ids.isEmpty() || ids.contains(service.text("ID")))

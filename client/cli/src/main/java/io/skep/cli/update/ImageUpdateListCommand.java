@@ -60,7 +60,7 @@ final class ImageUpdateListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<JsonView> services = check
-                ? ImageUpdateCommand.check(daemon.api(), List.of())
+                ? ImageUpdateCommand.check(daemon.api(), List.of(), false)
                 : daemon.api().get(ImageUpdateCommand.PATH).list("Services");
         List<JsonView> history = daemon.api().list(ImageUpdateCommand.HISTORY_PATH).stream()
                 .limit(all ? Long.MAX_VALUE : HISTORY_DEFAULT)

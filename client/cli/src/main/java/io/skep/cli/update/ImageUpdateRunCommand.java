@@ -57,7 +57,7 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
         daemon.api().list(ImageUpdateCommand.HISTORY_PATH).stream()
                 .filter(update -> update.flag("Finished"))
                 .forEach(update -> knownUpdates.add(update.text("ID")));
-        List<JsonView> services = ImageUpdateCommand.check(daemon.api(), names).stream()
+        List<JsonView> services = ImageUpdateCommand.check(daemon.api(), names, true).stream()
                 .filter(service -> !names.isEmpty() || !service.text("Policy").equals("notify"))
                 .toList();
         if (services.isEmpty()) {
@@ -68,7 +68,7 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
             if (!awaitUpdates(service)) {
                 update(
                         service.text("State").equals("updating")
-                                ? ImageUpdateCommand.check(daemon.api(), List.of(service.text("ID")))
+                                ? ImageUpdateCommand.check(daemon.api(), List.of(service.text("ID")), false)
                                         .getFirst()
                                 : service);
             }

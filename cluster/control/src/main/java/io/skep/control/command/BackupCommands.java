@@ -44,7 +44,10 @@ final class BackupCommands {
                         VolumeJobs.startBackup(transaction, now, command.getBackUpVolume(), ids.nextId()));
             }
             case RESTORE_VOLUME -> {
-                VolumeRecord volume = transaction.state().volumes().get(command.getRestoreVolume().getVolume());
+                VolumeRecord volume = transaction
+                        .state()
+                        .volumes()
+                        .get(command.getRestoreVolume().getVolume());
                 if (volume != null && volume.getKind() == VolumeRecord.Kind.SHARED) {
                     Rehearsal.refuse(transaction.state(), "restore a shared volume");
                 }

@@ -27,8 +27,12 @@ public final class FollowedStackCommands {
                 transaction.remove(
                         Kind.FOLLOWED_STACK,
                         FollowedStacks.require(transaction.state(), name).getId());
-            case SYNC ->
+            case SYNC -> {
                 FollowTransitions.sync(transaction, name, change.getSync().getForce());
+                if (change.getSync().getResume()) {
+                    FollowTransitions.resume(transaction, name);
+                }
+            }
             case REPORT ->
                 result.setId(Long.toString(FollowTransitions.report(transaction, now, name, change.getReport())));
             case CREATE_AGE_IDENTITY -> {

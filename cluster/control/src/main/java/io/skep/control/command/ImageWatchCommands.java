@@ -21,6 +21,7 @@ import io.skep.wire.ImageWatch;
 import io.skep.wire.StartStackUpdate;
 import io.skep.wire.UpdateImageWatches;
 import io.skep.wire.UpdateImageWatches.Install;
+import io.skep.wire.UpdateImageWatches.RequestCheck;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,7 @@ final class ImageWatchCommands {
         ApiCaller caller = command.hasCaller() ? command.getCaller() : null;
         switch (change.getChangeCase()) {
             case DEFAULTS -> setDefaults(transaction, change.getDefaults().getValuesMap());
-            case REQUEST_CHECK ->
-                requestCheck(transaction, caller, change.getRequestCheck().getServiceIdsList());
+            case REQUEST_CHECK -> requestCheck(transaction, caller, change.getRequestCheck());
             case CHECKED ->
                 change.getChecked()
                         .getWatchesList()
@@ -74,14 +74,19 @@ final class ImageWatchCommands {
                         .build());
     }
 
-    private static void requestCheck(Transaction transaction, @Nullable ApiCaller caller, List<String> ids) {
+    private static void requestCheck(Transaction transaction, @Nullable ApiCaller caller, RequestCheck request) {
+        List<String> ids = request.getServiceIdsList();
         ClusterState state = transaction.state();
         List<WatchedService> services = ids.isEmpty()
                 ? WatchedService.all(state).stream()
                         .filter(each -> caller == null || each.denial(caller) == null)
                         .toList()
                 : authorized(state, caller, ids);
-        services.forEach(each -> edit(transaction, each.id(), watch -> watch.setRequests(watch.getRequests() + 1)));
+        services.forEach(each -> edit(
+                transaction,
+                each.id(),
+                watch -> watch.setRequests(watch.getRequests() + 1)
+                        .setPaused(watch.getPaused() && !request.getResume())));
     }
 
     private static String install(

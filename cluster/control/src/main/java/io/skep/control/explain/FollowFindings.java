@@ -47,6 +47,16 @@ public final class FollowFindings {
     private static StatusFinding describe(FollowedStack stack, FollowStatus problem) {
         Stream<String> cause = problem.error().lines();
         return switch (problem.phase()) {
+            case PAUSED ->
+                finding(
+                                Severity.WARNING,
+                                stack,
+                                "deployment from git is paused, because the cluster was restored to an earlier time",
+                                Stream.empty(),
+                                new Hint(
+                                        "revert the commits that you do not want; then deploy the branch, and resume",
+                                        "skep stack sync " + stack.getId()))
+                        .withKey("paused");
             case SUSPENDED ->
                 finding(
                                 Severity.WARNING,

@@ -36,6 +36,16 @@ public final class ImageUpdateFindings {
             if (visible.services().get(watched.id()) == null) {
                 continue;
             }
+            if (watched.watch().getPaused() && watched.policy().isAutomatic()) {
+                findings.add(new StatusFinding(
+                                Severity.WARNING,
+                                Category.IMAGE,
+                                Subject.of(watched.service()),
+                                "image updates are paused, because the cluster was restored to an earlier time",
+                                new Hint("see what would be installed", "skep update ls --check"),
+                                new Hint("install it, and resume", "skep update run " + watched.name()))
+                        .withKey("paused"));
+            }
             ImageCheck check = watched.watch().getCheck();
             if (check.getOutages() > OUTAGES_TOLERATED) {
                 outages.putIfAbsent(UpdatedImages.registry(check.getImage()), check.getError());

@@ -20,9 +20,10 @@ public final class RehearsalFindings {
         if (!Rehearsal.isActive(state)) {
             return List.of();
         }
-        List<String> details = new ArrayList<>(List.of(
-                "it was restored without the floating address, notifications, heartbeat and followed repositories",
-                "it runs no image updates, certificate orders, scheduled jobs or backups; the real nodes count as down"));
+        List<String> details = new ArrayList<>(
+                List.of(
+                        "it was restored without the floating address, notifications, heartbeat and followed repositories",
+                        "it runs no image updates, certificate orders, scheduled jobs or backups; the real nodes count as down"));
         visible.services().values().stream()
                 .filter(service -> service.getSpec()
                         .getTask()
@@ -32,8 +33,8 @@ public final class RehearsalFindings {
                 .map(DisplayFormat::serviceName)
                 .sorted()
                 .limit(SERVICES_MAX)
-                .forEach(name -> details.add(
-                        "service " + name + " stays pending, because it would use the real cluster's storage or address"));
+                .forEach(name -> details.add("service " + name
+                        + " stays pending, because it would use the real cluster's storage or address"));
         return List.of(new StatusFinding(
                         Severity.WARNING,
                         Category.SWARM,

@@ -23,6 +23,8 @@ public record FollowStatus(Phase phase, String error) {
         UNREACHABLE,
         /** The commit would leave data behind, which the owner has not accepted. */
         WAITING,
+        /** The cluster was restored to an earlier time. */
+        PAUSED,
         /** The owner has lost the permission to deploy it. */
         SUSPENDED
     }
@@ -30,7 +32,7 @@ public record FollowStatus(Phase phase, String error) {
     /** Returns the status, including work in progress. The state must be unfiltered. */
     public static FollowStatus of(ClusterState state, FollowedStack stack) {
         FollowStatus problem = problem(state, stack);
-        if (problem != null && problem.phase() == Phase.SUSPENDED) {
+        if (problem != null && (problem.phase() == Phase.SUSPENDED || problem.phase() == Phase.PAUSED)) {
             return problem;
         }
         if (FollowedStacks.due(stack) != null) {
@@ -47,6 +49,12 @@ public record FollowStatus(Phase phase, String error) {
         String suspension = suspension(state, stack);
         if (suspension != null) {
             return new FollowStatus(Phase.SUSPENDED, suspension);
+        }
+        if (stack.getPaused()) {
+            return new FollowStatus(
+                    Phase.PAUSED,
+                    "the cluster was restored to an earlier time; \"skep stack sync " + stack.getId()
+                            + "\" deploys the branch's latest commit, and resumes");
         }
         GitDeployment unfinished = FollowedStacks.unfinished(stack);
         String error =

@@ -83,11 +83,31 @@ public final class FollowTransitions {
                 .clearHead()
                 .clearPollError()
                 .clearFailedCommits()
+                .clearPaused()
                 .setPendingPolls(1);
         if (owner != null) {
             stack.setOwner(owner);
         }
         store();
+    }
+
+    /** Stops polls and deployments until {@link #resume}. */
+    public static void pause(Transaction transaction, Instant now, FollowedStack stored) {
+        FollowTransitions transitions = new FollowTransitions(transaction, now, stored);
+        if (FollowedStacks.unfinished(stored) != null) {
+            transitions.cancel("the cluster was restored");
+            transitions.stack.clearHead();
+        }
+        transitions.stack.setPaused(true);
+        transitions.store();
+    }
+
+    public static void resume(Transaction transaction, String name) {
+        FollowedStack stored = FollowedStacks.require(transaction.state(), name);
+        if (stored.getPaused()) {
+            transaction.put(
+                    Kind.FOLLOWED_STACK, stored.toBuilder().clearPaused().build());
+        }
     }
 
     /** Returns whether another request for a poll would change nothing. */

@@ -112,6 +112,9 @@ public record UpdateOutlook(
     }
 
     private static UpdateOutlook scheduled(WatchedService watched, String image, Instant now) {
+        if (watched.watch().getPaused()) {
+            return new UpdateOutlook(State.WAITING, image, "paused since the restore, until skep update run");
+        }
         Service service = watched.service();
         if (service.getSpec().hasReplicated()
                 && service.getSpec().getReplicated().getReplicas() == 0) {

@@ -157,6 +157,32 @@ class FollowTransitionsTest {
     }
 
     @Test
+    void onlyAUserEndsThePauseAfterARestore() {
+        deploy("a", "");
+        poll("b");
+        Transaction restore = new Transaction(state, Instant.EPOCH);
+        FollowTransitions.pause(restore, Instant.EPOCH, stack());
+        state = restore.commit();
+        assertThat(FollowedStacks.due(stack())).isNull();
+
+        execute(null, UpdateFollowedStacks.newBuilder().setSync(UpdateFollowedStacks.Sync.getDefaultInstance()));
+        assertThat(follow(_ -> {})).isEqualTo("unchanged");
+        assertThat(FollowStatus.of(state, stack()).phase()).isEqualTo(FollowStatus.Phase.PAUSED);
+        assertThat(FollowFindings.of(state, state))
+                .singleElement()
+                .asString()
+                .contains("deployment from git is paused", "skep stack sync shop");
+
+        execute(
+                OPERATOR,
+                UpdateFollowedStacks.newBuilder()
+                        .setSync(UpdateFollowedStacks.Sync.newBuilder().setResume(true)));
+        deploy("b", "");
+        assertThat(stack().getAppliedCommit()).isEqualTo("b");
+        assertThat(FollowFindings.of(state, state)).isEmpty();
+    }
+
+    @Test
     void boundsTheHistory() {
         for (int i = 0; i < 110; i++) {
             deploy("commit" + i, "invalid file");

@@ -14,6 +14,7 @@ import io.skep.backup.state.LocalBackups;
 import io.skep.backup.state.RehearsalState;
 import io.skep.backup.state.RestorePlan;
 import io.skep.backup.state.RestoredCluster;
+import io.skep.backup.state.ResumedWork;
 import io.skep.common.Times;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
@@ -79,6 +80,7 @@ public final class StateBackupEndpoints {
 
     private Reply restore(Call call) {
         boolean dryRun = call.strictFlag("dryRun");
+        boolean pause = call.strictFlag("pauseDeployments");
         StateBackup backup;
         try {
             backup = StateBackup.decode(call.input());
@@ -90,9 +92,8 @@ public final class StateBackupEndpoints {
         ClusterAccess cluster = node.cluster();
         List<String> changes = new ArrayList<>(RestorePlan.describe(
                 backup, cluster == null ? ClusterState.empty() : cluster.localState(), workerTimeout));
-        if (rehearsal) {
-            changes.addAll(RehearsalState.describe(backup.state()));
-        }
+        changes.addAll(
+                rehearsal ? RehearsalState.describe(backup.state()) : ResumedWork.describe(backup.state(), pause));
         List<String> warnings = new ArrayList<>();
         if (dryRun && !node.status().nodeId().isEmpty()) {
             warnings.add("this node is part of a swarm; restore on another host, or leave the swarm first");
@@ -109,12 +110,16 @@ public final class StateBackupEndpoints {
                 backup.createdAt(),
                 now -> {
                     ClusterState restored = RestoredCluster.prepare(backup, workerTimeout, now);
-                    return rehearsal ? RehearsalState.isolate(restored, now, new SecureRandom()) : restored;
+                    if (rehearsal) {
+                        return RehearsalState.isolate(restored, now, new SecureRandom());
+                    }
+                    return pause ? ResumedWork.pauseDeployments(restored, now) : restored;
                 },
                 dryRun));
         return Reply.json(JsonOut.object(out -> {
             out.textOrOmit("NodeID", nodeId);
             out.flag("Rehearsal", rehearsal);
+            out.flag("DeploymentsPaused", pause);
             out.texts("Changes", changes);
             out.texts("Warnings", warnings);
         }));

@@ -44,7 +44,9 @@ public final class FollowEndpoints {
                 PATH + "/{name}/sync",
                 call -> execute(
                         change(call)
-                                .setSync(UpdateFollowedStacks.Sync.newBuilder().setForce(call.strictFlag("force"))),
+                                .setSync(UpdateFollowedStacks.Sync.newBuilder()
+                                        .setForce(call.strictFlag("force"))
+                                        .setResume(true)),
                         202));
         router.add("POST", "/skep/age-recipient", _ -> recipient());
     }

@@ -79,7 +79,9 @@ public final class ImageUpdateEndpoints {
 
     private Reply check(Call call) {
         ClusterState state = clusterProvider.cluster().read();
-        List<String> ids = call.json().texts("Services").stream()
+        JsonIn body = call.json();
+        boolean resume = body.flag("Resume");
+        List<String> ids = body.texts("Services").stream()
                 .map(name -> ObjectLookup.find(state, Kind.SERVICE, name).getId())
                 .distinct()
                 .toList();
@@ -87,7 +89,8 @@ public final class ImageUpdateEndpoints {
         if (!ids.isEmpty() || unfiltered.cluster().localState().imageWatches().size() > 0) {
             clusterProvider.execute(command -> command.getUpdateImageWatchesBuilder()
                     .getRequestCheckBuilder()
-                    .addAllServiceIds(ids));
+                    .addAllServiceIds(ids)
+                    .setResume(resume));
         }
         return Reply.json(JsonOut.object(out -> out.texts("IDs", ids)));
     }

@@ -64,7 +64,8 @@ final class RehearsalStateTest {
 
     @Test
     void removesWhatReachesOutside() {
-        Cluster.Builder cluster = Lookups.requireCluster(real.state()).toBuilder().setFloatingAddress("192.0.2.9");
+        Cluster.Builder cluster =
+                Lookups.requireCluster(real.state()).toBuilder().setFloatingAddress("192.0.2.9");
         cluster.getProxyIssuersBuilder().getAcmeBuilder().setDnsProvider("rfc2136");
         cluster.getProxyIssuersBuilder().addPrivateCasBuilder().setDomain("home");
         cluster.getBackupsBuilder().getSettingsBuilder().setIntervalSeconds(60).setPassword("kept");
@@ -109,10 +110,12 @@ final class RehearsalStateTest {
                         .setName("common")
                         .setKind(VolumeRecord.Kind.SHARED)
                         .build());
-        addService("dns", service -> service.getSpecBuilder()
-                .getTaskBuilder()
-                .addNetworksBuilder()
-                .setTarget("lan"));
+        addService(
+                "dns",
+                service -> service.getSpecBuilder()
+                        .getTaskBuilder()
+                        .addNetworksBuilder()
+                        .setTarget("lan"));
         addService("nas", service -> onDevice(mount(service, "films"), "nfs"));
         addService("wiki", service -> mount(service, "common"));
         addService("player", service -> onDevice(mount(service, "films").setReadonly(true), "nfs"));

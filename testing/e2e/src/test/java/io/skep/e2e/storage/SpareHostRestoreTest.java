@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -136,5 +137,33 @@ class SpareHostRestoreTest {
                 .contains("is a rehearsal");
         assertThat(heartbeatSenders).isNotEmpty().doesNotContain(spare.address());
         real.skep("status").expect();
+    }
+
+    @Test
+    @Order(2)
+    void aRestoreToAnEarlierTimeLeavesTheNewerCommitToTheOwner() {
+        assertThat(restore(spare).expectFailure()).contains("this node runs a rehearsal");
+        real.powerOff();
+        spare.docker("swarm", "leave", "--force").expect();
+        Await.until(
+                "the rehearsal's volume is deleted",
+                LabSwarm.SOON,
+                () -> spare.docker("volume", "prune", "--all", "--force").out().contains("shop_data"),
+                () -> spare.docker("ps", "--all").out());
+        assertThat(restore(spare, "--dry-run").expect())
+                .contains("take the floating address " + floating, "resume the deployment of stack shop");
+
+        assertThat(restore(spare, "--at=" + Instant.now(), "--replace=" + real.name() + "=" + spare.name())
+                        .expect())
+                .contains("resume the heartbeat of channel monitor", "pause the deployment of stack shop");
+
+        Await.untilPrints(() -> spare.skep("address", "status"), floating);
+        awaitInTask(spare, "echo $VERSION $(cat /data/rows)", "1 order");
+        assertThat(spare.skep("status").out())
+                .contains("stack shop: deployment from git is paused", "skep stack sync shop")
+                .doesNotContain("rehearsal");
+        spare.skep("stack", "sync", "shop").expect();
+        awaitInTask(spare, "echo $VERSION $(cat /data/rows)", "2 order");
+        assertThat(spare.skep("status").out()).doesNotContain("paused");
     }
 }

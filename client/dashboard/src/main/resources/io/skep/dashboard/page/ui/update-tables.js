@@ -8,7 +8,7 @@ import { table } from './table.js';
 /** @type {[import('../state/model.js').Tone, string[]][]} */
 const TONES = [
   ['ok', ['current', 'succeeded', 'deployed']],
-  ['warning', ['unsuitable', 'skipped', 'rolled_back', 'aborted', 'cancelled', 'unreachable', 'suspended', 'waiting']],
+  ['warning', ['unsuitable', 'skipped', 'rolled_back', 'aborted', 'cancelled', 'unreachable', 'suspended', 'paused', 'waiting']],
   ['critical', ['error', 'failed', 'abandoned']],
 ];
 

@@ -208,7 +208,7 @@ final class ClusterApplyTest {
                 "the finding is gone",
                 LabSwarm.SOON,
                 () -> laptop.run(0, "skep --context home status || true"),
-                status -> status.contains("nodes") && !status.contains(finding));
+                status -> status.contains("4/4 ready") && !status.contains(finding));
     }
 
     private String as(String user, int status, String command) {

@@ -136,7 +136,7 @@ final class JoinedNetwork {
     /** Returns the DNS records, rebuilt lazily after a change. */
     OverlayDnsRecords names() {
         if (names == null) {
-            names = new OverlayDnsRecords(network, network.ingress() ? List.of() : namedRecords());
+            names = new OverlayDnsRecords(network, namedRecords());
         }
         return names;
     }

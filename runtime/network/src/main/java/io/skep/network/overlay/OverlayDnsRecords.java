@@ -29,8 +29,12 @@ final class OverlayDnsRecords {
                 continue;
             }
             List<InetAddress> task = record.getServiceDisabled() ? List.of() : addresses(record);
+            task.forEach(each -> names.putIfAbsent(each, record.getName()));
+            if (network.ingress()) {
+                // Tasks of all stacks share this network, so no name resolves on it.
+                continue;
+            }
             if (!record.getServiceDisabled()) {
-                task.forEach(each -> names.putIfAbsent(each, record.getName()));
                 add(record.getName(), task);
                 record.getTaskAliasesList().forEach(each -> add(each, task));
             }

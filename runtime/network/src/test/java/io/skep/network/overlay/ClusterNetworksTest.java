@@ -292,6 +292,20 @@ final class ClusterNetworksTest {
     }
 
     @Test
+    void knowsWhoIsAnnouncedOnTheIngressNetworkButResolvesNoName() throws IOException {
+        InetAddress address = Subnet.address("10.0.0.4");
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+        other.join(INGRESS, endpoint("p", "10.0.0.4/24"), container("p"));
+        assertThat(one.isUnannounced(INGRESS.id(), address)).isTrue();
+        assertThat(one.isUnannounced(WEB.id(), address)).isFalse();
+
+        other.announce(INGRESS.id(), "p", task("p", Subnet.address("172.18.0.2")));
+        assertThat(one.isUnannounced(INGRESS.id(), address)).isFalse();
+        assertThat(one.names(INGRESS.id())).isEmpty();
+    }
+
+    @Test
     void aliasesChangeWhileATaskServesAndOutliveItsDaemon() throws IOException {
         InetAddress hostOfOther = Subnet.address("192.0.2.2");
         InetAddress y = Subnet.address("10.0.1.3");

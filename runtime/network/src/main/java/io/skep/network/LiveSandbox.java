@@ -2,6 +2,7 @@ package io.skep.network;
 
 import io.skep.common.EngineException;
 import io.skep.common.Subnet;
+import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.dns.EmbeddedDnsServer;
@@ -13,7 +14,9 @@ import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
@@ -39,6 +42,13 @@ final class LiveSandbox {
 
     private volatile Sandbox sandbox;
     private volatile @Nullable Dns dns;
+
+    /** The settings of the networks that a task was disconnected from, by name. Guarded by the container's lock. */
+    private final Map<String, EndpointSettings> disconnected = new HashMap<>();
+
+    // Guarded by this.
+    private @Nullable SandboxObserver observer;
+    private boolean closed;
 
     /** @param namespace null for a container on the host network */
     LiveSandbox(Sandbox sandbox, @Nullable NetworkNamespace namespace) {
@@ -179,11 +189,18 @@ final class LiveSandbox {
 
     /** Points the container's default routes, and its route to the proxy, at its current gateways. */
     void setDefaultRoutes() throws IOException {
-        if (namespace != null) {
+        if (namespace == null) {
+            return;
+        }
+        // A repair would take the moment without routes for damage.
+        removal.lock();
+        try {
             Bridges.setGateways(
                     namespace,
                     gateways(),
                     gatewayEndpoint().map(SandboxEndpoint::getLink).orElse(""));
+        } finally {
+            removal.unlock();
         }
         setProxyRoute();
     }
@@ -229,10 +246,36 @@ final class LiveSandbox {
         return current == null ? null : current.resolver();
     }
 
-    void closeDnsServer() throws IOException {
+    @Nullable
+    EmbeddedDnsServer dnsServer() {
         Dns current = dns;
-        if (current != null) {
-            current.server().close();
+        return current == null ? null : current.server();
+    }
+
+    Map<String, EndpointSettings> disconnected() {
+        return disconnected;
+    }
+
+    /** Returns its observer, which the first call opens; null on the host network and after {@link #closeSockets}. */
+    synchronized @Nullable SandboxObserver observer(Networks networks) throws IOException {
+        if (closed || namespace == null) {
+            return null;
+        }
+        if (observer == null) {
+            observer = new SandboxObserver(networks, this);
+        }
+        return observer;
+    }
+
+    /** Closes the sockets that this process has in the namespace. */
+    synchronized void closeSockets() throws IOException {
+        closed = true;
+        if (observer != null) {
+            observer.close();
+        }
+        EmbeddedDnsServer server = dnsServer();
+        if (server != null) {
+            server.close();
         }
     }
 }

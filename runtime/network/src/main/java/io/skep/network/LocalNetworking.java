@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -209,7 +210,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private void release(LiveSandbox live) throws IOException {
         live.markReleased();
         networks.isolation().detach(live);
-        live.closeDnsServer();
+        live.closeSockets();
         ports.release(live.containerId());
         for (SandboxEndpoint endpoint : live.endpoints()) {
             endpoints.remove(live, endpoint);
@@ -278,7 +279,11 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         }
         try {
             Sandbox before = live.sandbox();
-            SandboxEndpoint endpoint = endpoints.join(live, container, name, requested);
+            // Only the managers know a task's addresses, so it gets those that it had.
+            EndpointSettings settings = requested.getIpamConfig().getSerializedSize() > 0
+                    ? requested
+                    : live.disconnected().getOrDefault(name, requested);
+            SandboxEndpoint endpoint = endpoints.join(live, container, name, settings);
             boolean done = false;
             try {
                 syncRoutesAndPorts(live, container);
@@ -292,6 +297,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     live.update(before);
                 }
             }
+            live.disconnected().remove(name);
             return Map.entry(name, endpoint.getSettings());
         } catch (IOException e) {
             throw EngineException.internal(
@@ -327,6 +333,12 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (live != null && existing.isPresent()) {
             try {
                 endpoints.remove(live, existing.get());
+                if (network.hasSwarmDns() && EndpointValidator.isTask(container)) {
+                    live.disconnected()
+                            .put(
+                                    network.name(),
+                                    requestedSettings(existing.get().getSettings()));
+                }
                 if (network.usesSubInterfaces()) {
                     SubInterfaces.delete(live.requireNamespace(), existing.get().getLink());
                 }
@@ -341,6 +353,22 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             }
         }
         return network.name();
+    }
+
+    @Override
+    public SandboxObservation observe(ContainerRecord container, boolean withUdp, BooleanSupplier ownSetup)
+            throws IOException {
+        String mode = container.getHostConfig().getNetworkMode();
+        boolean joined = mode.startsWith(EndpointValidator.CONTAINER_MODE);
+        LiveSandbox live =
+                sandboxes.get(joined ? mode.substring(EndpointValidator.CONTAINER_MODE.length()) : container.getId());
+        SandboxObserver observer = live == null ? null : live.observer(networks);
+        if (observer == null) {
+            return SandboxObservation.UNKNOWN;
+        }
+        return joined
+                ? new SandboxObservation(observer.sockets(withUdp), List.of(), "")
+                : observer.observe(withUdp, ownSetup);
     }
 
     /** Enables the repair of the host's network state, from the end of {@link #recover} until this is closed. */
@@ -413,7 +441,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             current.close();
         }
         for (LiveSandbox live : sandboxes.all()) {
-            live.closeDnsServer();
+            live.closeSockets();
         }
         ports.closeSockets();
     }

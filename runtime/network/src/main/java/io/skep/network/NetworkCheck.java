@@ -8,7 +8,6 @@ import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
-import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.overlay.AllocatedAddress;
@@ -56,8 +55,8 @@ final class NetworkCheck {
     }
 
     /**
-     * Runs the comparison. A repair pass skips the state that it never repairs: container namespaces and stale
-     * resources.
+     * Runs the comparison. A repair pass skips stale resources, which it never removes, and container namespaces, which
+     * {@link SandboxObserver} repairs for tasks.
      */
     void run(List<AllocatedAddress> allocated) throws IOException {
         Set<String> links = new HashSet<>(networks.hostNetwork().compareBridges(differences));
@@ -116,38 +115,12 @@ final class NetworkCheck {
                     NetworkDiff.RESTART_CONTAINER);
             return;
         }
-        NetworkInventory container = NetworkInventory.of(namespace);
         for (SandboxEndpoint endpoint : live.endpoints()) {
-            LocalNetwork network = networks.store().require(endpoint.getNetworkId());
-            String where = where(live, endpoint);
-            if (network.isBridge()) {
-                Bridges.VethPair veth = BridgeDriver.vethPair(network, endpoint);
-                links.add(veth.hostLink());
-                container.compareContainerEnd(differences, where, veth);
-            } else if (network.usesSubInterfaces()) {
-                container.compareLink(
-                        differences,
-                        where,
-                        endpoint.getLink(),
-                        NetworkDriver.addresses(endpoint.getSettings()),
-                        NetworkDiff.RESTART_CONTAINER);
+            if (networks.store().require(endpoint.getNetworkId()).isBridge()) {
+                links.add(endpoint.getHostLink());
             }
         }
-        for (InetAddress gateway : live.gateways()) {
-            Subnet all = Subnet.parse(gateway.getAddress().length == 4 ? "0.0.0.0/0" : "::/0");
-            if (!container.routes(all, gateway)) {
-                differences.add(
-                        differences.container(id),
-                        "default route via " + Subnet.text(gateway) + " is missing",
-                        NetworkDiff.RESTART_CONTAINER);
-            }
-        }
-        live.proxyRoute()
-                .filter(route -> !container.routes(route.destination(), route.gateway()))
-                .ifPresent(route -> differences.add(
-                        differences.container(id),
-                        "route to the HTTPS proxy, " + route.destination() + ", is missing",
-                        NetworkDiff.RESTART_CONTAINER));
+        new SandboxCheck(networks, live, differences).compareLinks();
         EmbeddedDnsServer.Resolver names = live.resolver();
         if (names != null) {
             compareNames(differences.container(id), namespace, live.sandbox(), names);

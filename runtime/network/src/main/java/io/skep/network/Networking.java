@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** Attaches containers to networks and detaches them. */
 public interface Networking {
@@ -85,6 +86,17 @@ public interface Networking {
     /** Returns a container's current host port bindings. */
     default Map<String, PortBindings> ports(String containerId) {
         return Map.of();
+    }
+
+    /**
+     * Reads the sockets of a running task, and repairs the inside of its network namespace. A task that has joined
+     * another one's namespace gets only the sockets. The calls for one container must not overlap.
+     *
+     * @param ownSetup whether a process in the namespace may configure its interfaces, which are then left alone
+     */
+    default SandboxObservation observe(ContainerRecord container, boolean withUdp, BooleanSupplier ownSetup)
+            throws IOException {
+        return SandboxObservation.UNKNOWN;
     }
 
     /** Applies a container's new name. */

@@ -8,11 +8,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -27,7 +27,7 @@ final class BackupPauses {
 
     private final Supplier<Containers> containers;
     private final Path directory;
-    private final Map<String, Integer> users = new HashMap<>();
+    private final Map<String, Integer> users = new ConcurrentHashMap<>();
 
     /** A handle that releases the pause when closed. */
     interface Pause extends AutoCloseable {
@@ -55,6 +55,11 @@ final class BackupPauses {
                 }
             }
         }
+    }
+
+    /** Returns whether a backup holds a container. Does not block. */
+    boolean holds(Container container) {
+        return users.containsKey(container.id());
     }
 
     /** Pauses containers. A container that the user has already paused is not unpaused afterwards. */

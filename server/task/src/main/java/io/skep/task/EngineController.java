@@ -14,6 +14,7 @@ import io.skep.engine.record.Mount;
 import io.skep.engine.record.PortBindings;
 import io.skep.wire.PortConfig;
 import io.skep.wire.PortStatus;
+import io.skep.wire.Reachability;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each operation has its own virtual thread. Calls that change the engine are never interrupted, so nothing is left
  * half done: a cancelled operation abandons a wait or an image pull, and otherwise ends when its current call returns.
  *
- * <p>A container is started at most once. Its exit ends the task, whichever operation follows.
+ * <p>A container is started at most once. Its exit ends the task, whichever operation follows; a user's {@code docker
+ * restart} does not. While the task runs, {@link TaskObserver} keeps it reachable.
  */
 final class EngineController implements TaskController {
     private static final Logger LOG = LoggerFactory.getLogger(EngineController.class);
@@ -48,6 +51,11 @@ final class EngineController implements TaskController {
     private volatile boolean pulled;
 
     private volatile String pullFailure = "";
+    private volatile @Nullable TaskObserver observer;
+    private volatile Runnable statusListener = () -> {};
+
+    /** The report of an earlier daemon, which holds until the task is observed again. */
+    private final @Nullable Reachability resumedReport;
 
     // Guarded by this.
     private boolean launching;
@@ -59,6 +67,7 @@ final class EngineController implements TaskController {
         this.executor = executor;
         this.taskId = task.getId();
         this.task = task;
+        this.resumedReport = TaskObserver.reported(task);
         this.isolator = executor.networks().isolator(task);
     }
 
@@ -86,6 +95,10 @@ final class EngineController implements TaskController {
             });
         }
         return true;
+    }
+
+    private synchronized boolean isAbandoned() {
+        return abandoned;
     }
 
     private void launch(Container found) throws TaskFailure {
@@ -413,8 +426,12 @@ final class EngineController implements TaskController {
         executor.volumes().markRunning(task);
         // The previous daemon may have stopped before it applied a change.
         isolator.applyOrRetry();
-        announce(found);
-        awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state));
+        if (!isStarting(found.record().getState())) {
+            announce(found);
+        }
+        TaskObserver running = new TaskObserver(executor, task, found, report(), statusListener);
+        observer = running;
+        awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state), running);
         ContainerState state = found.record().getState();
         failIfStoppedAtShutdown(state);
         if (isRunning(state)) {
@@ -432,6 +449,15 @@ final class EngineController implements TaskController {
     private void awaitChange(
             Container found, Cancellation cancellation, java.util.function.Predicate<ContainerState> condition)
             throws TaskFailure, InterruptedException {
+        awaitChange(found, cancellation, condition, null);
+    }
+
+    private void awaitChange(
+            Container found,
+            Cancellation cancellation,
+            java.util.function.Predicate<ContainerState> condition,
+            @Nullable TaskObserver meanwhile)
+            throws TaskFailure, InterruptedException {
         Runnable watcher = cancellation.wake::release;
         Container provider = TaskNetworkMode.provider(executor, task);
         List<String> watched = provider == null ? List.of(found.id()) : List.of(found.id(), provider.id());
@@ -447,7 +473,11 @@ final class EngineController implements TaskController {
                     break;
                 }
                 cancellation.check();
-                cancellation.wake.acquire();
+                if (meanwhile == null || isAbandoned()) {
+                    cancellation.wake.acquire();
+                } else {
+                    var _ = cancellation.wake.tryAcquire(meanwhile.poll(task), TimeUnit.NANOSECONDS);
+                }
                 cancellation.wake.drainPermits();
             }
         } finally {
@@ -466,7 +496,8 @@ final class EngineController implements TaskController {
         }
     }
 
-    private static boolean isRunning(ContainerState state) {
+    /** Returns whether the task goes on, which includes a pause and a restart by a user. */
+    static boolean isRunning(ContainerState state) {
         return switch (state.getStatus()) {
             case RUNNING, PAUSED, RESTARTING -> true;
             case CREATED, REMOVING, EXITED, DEAD, UNRECOGNIZED -> false;
@@ -576,6 +607,16 @@ final class EngineController implements TaskController {
                 .build();
     }
 
+    private @Nullable Reachability report() {
+        TaskObserver current = observer;
+        return current == null ? resumedReport : current.report();
+    }
+
+    @Override
+    public void setStatusListener(Runnable listener) {
+        statusListener = listener;
+    }
+
     @Override
     public void populateStatus(TaskStatus.Builder status) {
         Container found = container;
@@ -588,6 +629,10 @@ final class EngineController implements TaskController {
                 .setPid(state.getPid())
                 .setExitCode(state.getExitCode())
                 .addAllAnonymousVolumes(TaskVolumes.anonymous(found.record())));
+        Reachability report = report();
+        if (report != null) {
+            status.getContainerBuilder().setReachability(report);
+        }
         List<PortConfig> asked = TaskContainer.hostPorts(task);
         if (!asked.isEmpty() && isRunning(state)) {
             PortStatus.Builder ports = PortStatus.newBuilder();

@@ -63,6 +63,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskVolumes volumes;
     private final TaskTrees trees;
     private final VolumeOperator volumeOperator;
+    private final BackupPauses backupPauses;
     private final SharedVolumeAccess sharedVolumes;
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
@@ -157,6 +158,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.volumes = new TaskVolumes(volumes, this::containers);
         this.trees = trees;
+        this.backupPauses = volumeJobs.pauses();
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.volumeOperator = new EngineVolumeOperator(
                 containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot);
@@ -295,8 +297,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return CompletableFuture.supplyAsync(
                 () -> containers().all().stream()
                         .map(Container::record)
-                        .filter(record -> record.getState().getStatus() == ContainerStatus.RUNNING
-                                || record.getState().getStatus() == ContainerStatus.PAUSED)
+                        .filter(record -> EngineController.isRunning(record.getState()))
                         .map(record -> record.getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""))
                         .filter(taskIds::contains)
                         .collect(Collectors.toSet()),
@@ -370,6 +371,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     SharedVolumeAccess sharedVolumes() {
         return sharedVolumes;
+    }
+
+    boolean isPausedForBackup(Container container) {
+        return backupPauses.holds(container);
     }
 
     TaskImages images() {

@@ -52,6 +52,10 @@ final class EngineVolumeJobs {
         }
     }
 
+    BackupPauses pauses() {
+        return pauses;
+    }
+
     VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, TaskVolumes claims) {
         return new VolumeJobWorker(operation, context, directories, job(operation, claims));
     }

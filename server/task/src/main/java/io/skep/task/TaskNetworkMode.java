@@ -9,6 +9,9 @@ import io.skep.engine.record.EndpointSettings;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +61,12 @@ final class TaskNetworkMode {
         } else if (options(task).getNoNetwork()) {
             applied.getHostConfigBuilder().setNetworkMode("none");
         }
-        // The managers allocate addresses only in overlay networks.
+        return withFixedAddresses(applied.build(), task);
+    }
+
+    /** The managers allocate addresses only in overlay networks. */
+    static CreateContainer withFixedAddresses(CreateContainer create, Task task) {
+        CreateContainer.Builder applied = create.toBuilder();
         create.getNetworkingConfig().getEndpointsConfigMap().forEach((network, endpoint) -> {
             if (!endpoint.hasIpamConfig()) {
                 applied.getNetworkingConfigBuilder()
@@ -93,7 +101,23 @@ final class TaskNetworkMode {
     /** Returns whether the provider of a started companion has stopped. A job that has completed keeps its result. */
     static boolean isLost(Task task, ContainerState own, @Nullable Container provider) {
         boolean completed = task.getDesiredState() == TaskState.COMPLETE && !isRunning(own) && own.getExitCode() == 0;
-        return isCompanion(task) && !completed && !isRunning(provider);
+        return isCompanion(task)
+                && !completed
+                && (provider == null || !isRunning(provider) || wasRestarted(provider, own));
+    }
+
+    /** A restart gives the provider a new namespace, and may be over before anybody has seen it stop. */
+    private static boolean wasRestarted(Container provider, ContainerState companion) {
+        try {
+            return !namespace(provider.record().getState()).equals(namespace(companion));
+        } catch (IOException _) {
+            // One of them has no process, which its state shows or soon will.
+            return false;
+        }
+    }
+
+    private static Path namespace(ContainerState state) throws IOException {
+        return Files.readSymbolicLink(Path.of("/proc/" + state.getPid() + "/ns/net"));
     }
 
     /** Returns the failure for a companion that {@link #isLost}. It does not count as a restart attempt. */

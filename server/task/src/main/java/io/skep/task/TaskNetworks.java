@@ -243,6 +243,74 @@ final class TaskNetworks {
         }
     }
 
+    /** Returns the names of the networks in which a running task is missing from DNS and load balancing. */
+    List<String> unannounced(Task task, ContainerRecord container) {
+        List<String> names = new ArrayList<>();
+        for (NetworkAttachment attachment : task.getNetworksList()) {
+            Network network = attachment.getNetwork();
+            EndpointSettings endpoint = container.getEndpointsMap().get(name(network));
+            if (endpoint != null
+                    && hasServiceDiscovery(network)
+                    && !networks.get().cluster().isServing(network.getId(), endpoint.getEndpointId())) {
+                names.add(name(network));
+            }
+        }
+        return names;
+    }
+
+    /** Returns the names of a running task's networks that its container has left, or joined at another address. */
+    static List<String> misconnected(Task task, ContainerRecord container) {
+        String mode = container.getHostConfig().getNetworkMode();
+        if (!task.getNetworkTaskId().isEmpty() || mode.equals("none")) {
+            return List.of();
+        }
+        List<String> names = new ArrayList<>();
+        if (mode.equals(LocalNetwork.BRIDGE)
+                && container.getEndpointsCount() == 0
+                && container.getHostConfig().getPortBindingsCount() > 0) {
+            names.add(LocalNetwork.BRIDGE);
+        }
+        for (NetworkAttachment attachment : task.getNetworksList()) {
+            Network network = attachment.getNetwork();
+            EndpointSettings endpoint = container.getEndpointsMap().get(name(network));
+            if (endpoint == null
+                    ? isOverlay(network) || isNodeLocal(network)
+                    : isOverlay(network) && hasOtherAddress(endpoint, attachment)) {
+                names.add(name(network));
+            }
+        }
+        return names;
+    }
+
+    private static boolean hasOtherAddress(EndpointSettings endpoint, NetworkAttachment attachment) {
+        String prefix = endpoint.getIpAddress() + "/";
+        return !endpoint.getIpAddress().isEmpty()
+                && attachment.getAddressesList().stream().noneMatch(each -> (each + "/").startsWith(prefix));
+    }
+
+    /** Connects a running task's container to one of its networks, in place of the endpoint that it may have there. */
+    void reconnect(Task task, Container container, String network, EndpointSettings settings) {
+        lock.lock();
+        try {
+            if (container.record().containsEndpoints(network)) {
+                container.disconnect(network);
+            }
+            ensure(task);
+            container.connect(network, settings);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Whether a container has the interface that the routing mesh leads to. */
+    boolean hasGatewayBridge(Container container) {
+        return networks.get().gatewayBridgeAddress(container.id()).isPresent();
+    }
+
+    private static String name(Network network) {
+        return network.getSpec().getAnnotations().getName();
+    }
+
     private static void await(List<CompletableFuture<Void>> acknowledgements)
             throws InterruptedException, ExecutionException, TimeoutException {
         CompletableFuture.allOf(acknowledgements.toArray(CompletableFuture[]::new))

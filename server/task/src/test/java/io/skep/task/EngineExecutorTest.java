@@ -20,6 +20,7 @@ import io.skep.engine.record.ContainerStatus;
 import io.skep.network.Networks;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.wire.Annotations;
+import io.skep.wire.BrokenStep;
 import io.skep.wire.ConfigReference;
 import io.skep.wire.ConfigSpec;
 import io.skep.wire.ContainerSpec;
@@ -45,6 +46,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -76,6 +78,8 @@ final class EngineExecutorTest {
     /** The task-running part of an agent. */
     private final class Worker implements AutoCloseable, TaskImages {
         final EngineExecutor executor;
+        final EngineVolumeJobs jobs = new EngineVolumeJobs(
+                engine::containers, engine::volumes, engine::execs, engine.fixture.directory, engine.fixture.directory);
         final FileTaskStore store;
         final TaskManager manager;
         final ScheduledThreadPoolExecutor serial = new ScheduledThreadPoolExecutor(1);
@@ -94,12 +98,7 @@ final class EngineExecutorTest {
                     engine::volumes,
                     new TaskTrees(engine::containers, engine::volumes, _ -> new ContainerUser(0, 0, List.of(), "/")),
                     engine.fences,
-                    new EngineVolumeJobs(
-                            engine::containers,
-                            engine::volumes,
-                            engine::execs,
-                            engine.fixture.directory,
-                            engine.fixture.directory),
+                    jobs,
                     engine.fixture.directory.resolve("volumes"),
                     engine.fixture.directory,
                     engine.listeners,
@@ -301,6 +300,58 @@ final class EngineExecutorTest {
         TaskStatus stopped = until(TaskState.SHUTDOWN).getLast();
         assertThat(stopped.getContainer().getExitCode()).isEqualTo(137);
         assertThat(container.record().getState().getStatus()).isEqualTo(ContainerStatus.EXITED);
+    }
+
+    @Test
+    void aPauseAndAFrozenCgroupAreBrokenStepsButABackupsPauseIsNot() throws Exception {
+        Task task = task("one", "sleep", "100000").build();
+        worker.assign(task.toBuilder(), TaskState.RUNNING);
+        until(TaskState.RUNNING);
+        Container container = engine.containers().require("web.3.one");
+        TaskCheck check = new TaskCheck(worker.executor, container, Set.of());
+        assertThat(brokenSteps(check, task)).isEmpty();
+
+        try (var _ = worker.jobs.pauses().pause(List.of(container))) {
+            assertThat(check.run(task)).isNull();
+        }
+
+        container.pause();
+        assertThat(brokenSteps(check, task)).containsExactly("is paused");
+        container.unpause();
+
+        freeze(container, true);
+        try {
+            assertThat(brokenSteps(check, task)).containsExactly("has its cgroup frozen by another program");
+        } finally {
+            freeze(container, false);
+        }
+    }
+
+    private static List<String> brokenSteps(TaskCheck check, Task task) throws Exception {
+        return Objects.requireNonNull(check.run(task)).broken().stream()
+                .map(BrokenStep::getMessage)
+                .toList();
+    }
+
+    private static void freeze(Container container, boolean frozen) throws Exception {
+        boolean unified = Files.exists(Path.of("/sys/fs/cgroup/cgroup.controllers"));
+        String cgroup =
+                Files.readAllLines(
+                                Path.of("/proc/" + container.record().getState().getPid() + "/cgroup"))
+                        .stream()
+                        .filter(line -> line.contains(unified ? "::" : ":freezer:"))
+                        .map(line -> line.substring(line.indexOf('/')))
+                        .findFirst()
+                        .orElseThrow();
+        if (unified) {
+            Files.writeString(Path.of("/sys/fs/cgroup", cgroup, "cgroup.freeze"), frozen ? "1" : "0");
+        } else {
+            Files.writeString(Path.of("/sys/fs/cgroup/freezer", cgroup, "freezer.state"), frozen ? "FROZEN" : "THAWED");
+        }
+        // With cgroup v2, the write returns before the processes are frozen.
+        while (Objects.requireNonNull(container.usage()).isFrozen() != frozen) {
+            TimeUnit.MILLISECONDS.sleep(5);
+        }
     }
 
     @Test

@@ -47,6 +47,9 @@ public interface TaskController {
         // Few changes affect an existing task.
     }
 
+    /** Sets the one listener that is called, on any thread, when {@link #populateStatus} of a running task changes. */
+    default void setStatusListener(Runnable listener) {}
+
     /** Adds the container and port status to a status that is about to be reported. */
     default void populateStatus(TaskStatus.Builder status) {
         // A task without a container has nothing to add.

@@ -344,6 +344,7 @@ final class ManagedTask {
     private TaskController controller() throws TaskFailure {
         if (controller == null) {
             controller = manager.executor().controller(task);
+            controller.setStatusListener(() -> manager.submit(this::refreshStatus));
         }
         return controller;
     }
@@ -447,6 +448,17 @@ final class ManagedTask {
             LOG.warn("agent: task is blocked task.id={}: {}", id(), reason);
             status = status.toBuilder().setErr(reason).build();
             statusUnsaved = true;
+        }
+    }
+
+    /** Reports what has changed about a running task. Its timestamp stays, because that tells since when it runs. */
+    private void refreshStatus() {
+        if (controller != null && status.getState() == TaskState.RUNNING) {
+            TaskStatus.Builder next = status.toBuilder();
+            controller.populateStatus(next);
+            statusUnsaved |= !status.equals(next.build());
+            status = next.build();
+            save();
         }
     }
 

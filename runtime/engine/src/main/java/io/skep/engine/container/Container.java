@@ -33,6 +33,7 @@ import io.skep.image.CommitSource;
 import io.skep.image.ImageSource;
 import io.skep.linux.LinuxException;
 import io.skep.network.Networking;
+import io.skep.network.SandboxObservation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -274,6 +276,7 @@ public final class Container implements CommitSource {
                     throw EngineException.conflict("container is marked for removal and cannot be started");
                 default -> {
                     rejectIfShuttingDown();
+                    EndedTasks.rejectStart(record);
                     restarts.cancel();
                     restarts.resetDelay();
                     record = record.toBuilder()
@@ -340,18 +343,20 @@ public final class Container implements CommitSource {
             log.containerStarted(record);
             int pid = launcher.start(record, prepared, newRun);
             Instant now = context.clock().instant();
-            updateState(state -> state.setStatus(ContainerStatus.RUNNING)
-                    .setPid(pid)
-                    .setExitCode(0)
-                    .setError("")
-                    .setOomKilled(false)
-                    .clearEndKnown()
-                    .setStartedAt(Times.of(now)));
+            health = HealthMonitor.of(context, this);
+            // In one change, so that nobody takes the health of the previous run for this one's.
+            updateState(
+                    state -> (health == null ? state : state.setHealth(HealthMonitor.initialHealth(state.getHealth())))
+                            .setStatus(ContainerStatus.RUNNING)
+                            .setPid(pid)
+                            .setExitCode(0)
+                            .setError("")
+                            .setOomKilled(false)
+                            .clearEndKnown()
+                            .setStartedAt(Times.of(now)));
             run = newRun;
             watchExit(newRun);
-            health = HealthMonitor.of(context, this);
             if (health != null) {
-                updateState(state -> state.setHealth(HealthMonitor.initialHealth(state.getHealth())));
                 health.start();
             }
         } catch (IOException | RuntimeException e) {
@@ -1165,6 +1170,11 @@ public final class Container implements CommitSource {
     }
 
     // ---- networks
+
+    /** See {@link Networking#observe}. Takes no lock, so it fails or returns nothing if the container stops. */
+    public SandboxObservation observeNetwork(boolean withUdp, BooleanSupplier ownSetup) throws IOException {
+        return context.networking().observe(record, withUdp, ownSetup);
+    }
 
     /** Releases the container's endpoints and keeps their requested settings. */
     private void leaveNetworks() {

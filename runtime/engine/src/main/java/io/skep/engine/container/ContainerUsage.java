@@ -86,15 +86,28 @@ public final class ContainerUsage {
     public String processStates() {
         StringBuilder states = new StringBuilder();
         for (List<String> process : file("cpuacct", "cgroup.procs").rows()) {
-            String stat = KernelFile.read(root + "/proc/" + process.getFirst() + "/stat")
-                    .text();
-            // The state follows the command name, which may contain any character.
-            int at = stat.lastIndexOf(')') + 2;
-            if (at > 1 && at < stat.length()) {
-                states.append(stat.charAt(at));
-            }
+            states.append(processState(process.getFirst()));
         }
         return states.toString();
+    }
+
+    private String processState(String process) {
+        String stat = KernelFile.read(root + "/proc/" + process + "/stat").text();
+        // The state follows the command name, which may contain any character.
+        int at = stat.lastIndexOf(')') + 2;
+        return at > 1 && at < stat.length() ? stat.substring(at, at + 1) : "";
+    }
+
+    /** Returns whether a signal such as SIGSTOP has stopped the main process. */
+    public boolean isMainProcessStopped() {
+        return processState(Integer.toString(pid)).equals("T");
+    }
+
+    /** Returns whether the cgroup or one of its ancestors is frozen, by whomever. */
+    public boolean isFrozen() {
+        return unified
+                ? file("", "cgroup.events").number("frozen") == 1
+                : file("freezer", "freezer.state").text().startsWith("FR");
     }
 
     public List<BlockIo> blockIo() {

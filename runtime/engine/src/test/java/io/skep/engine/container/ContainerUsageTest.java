@@ -41,6 +41,19 @@ class ContainerUsageTest {
     }
 
     @Test
+    void findsAFrozenCgroupAndAStoppedMainProcess() throws IOException {
+        for (boolean frozen : new boolean[] {false, true}) {
+            cgroup("", "cgroup.events", "populated 1\nfrozen " + (frozen ? 1 : 0) + "\n");
+            cgroup("freezer", "freezer.state", frozen ? "FROZEN\n" : "THAWED\n");
+            write("proc/7/stat", "7 (a) T (b) " + (frozen ? "T" : "S") + " 1 7\n");
+
+            assertThat(usage(true).isFrozen()).isEqualTo(frozen);
+            assertThat(usage(false).isFrozen()).isEqualTo(frozen);
+            assertThat(usage(true).isMainProcessStopped()).isEqualTo(frozen);
+        }
+    }
+
+    @Test
     void readsCgroupV2() throws IOException {
         cgroup("", "cpu.stat", """
                 usage_usec 3500000

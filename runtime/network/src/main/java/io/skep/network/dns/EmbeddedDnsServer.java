@@ -1,8 +1,11 @@
 package io.skep.network.dns;
 
 import io.skep.common.Subnet;
+import io.skep.linux.LinuxSockets;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Nftables;
+import io.skep.network.kernel.NftablesCounts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * container can therefore run its own DNS server on the wildcard address.
  */
 public final class EmbeddedDnsServer implements AutoCloseable {
-    private static final InetAddress ADDRESS = Subnet.address("127.0.0.11");
+    public static final InetAddress ADDRESS = Subnet.address("127.0.0.11");
+    private static final int RULES = 2;
     private static final int UPSTREAMS_MAX = 3;
     private static final int TTL_SECONDS = 600;
 
@@ -54,6 +58,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
 
     private final NetworkNamespace container;
     private final DnsListener listener;
+    private final String rules;
 
     /**
      * Starts a server.
@@ -83,7 +88,8 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                 return channel;
             });
             try {
-                redirect(port(datagrams.getLocalAddress()), port(connections.getLocalAddress()));
+                rules = redirection(port(datagrams.getLocalAddress()), port(connections.getLocalAddress()));
+                Nftables.run(container, rules);
                 listener = new DnsListener(
                         datagrams, connections, new ContainerHandler(names, upstreams, singleLabelsEndHere), executor);
                 done = true;
@@ -103,8 +109,8 @@ public final class EmbeddedDnsServer implements AutoCloseable {
         return ((InetSocketAddress) address).getPort();
     }
 
-    private void redirect(int datagrams, int connections) throws IOException {
-        String rules = Nftables.deletion("ip skep_dns") + """
+    private static String redirection(int datagrams, int connections) {
+        return Nftables.deletion("ip skep_dns") + """
                 table ip skep_dns {
                  chain output {
                   type nat hook output priority -100; policy accept;
@@ -113,7 +119,19 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                  }
                 }
                 """.formatted(datagrams, connections);
-        Nftables.run(container, rules);
+    }
+
+    /** Restores the redirection of port 53, if it was deleted. */
+    public void reconcileRules(NetworkDiff differences, String where) throws IOException {
+        differences.reconcile(
+                "DNS rules of " + where,
+                () -> {
+                    if (NftablesCounts.rules(container, LinuxSockets.AF_INET, "skep_dns") < RULES) {
+                        differences.add(
+                                where, "the embedded DNS server's rules are missing", NetworkDiff.RESTART_ENGINE);
+                    }
+                },
+                () -> Nftables.run(container, rules));
     }
 
     private static final class ContainerHandler implements DnsListener.Handler {

@@ -297,7 +297,7 @@ public final class Bridges {
     }
 
     /**
-     * Compares and repairs the bridge side of a veth pair. The container side is left alone.
+     * Compares and repairs the bridge side of a veth pair.
      *
      * @param plug recreates the pair and the container's routes
      */
@@ -336,6 +336,44 @@ public final class Bridges {
                 }
                 return end.isPresent();
             }
+        });
+    }
+
+    /** Compares and repairs the container side of a veth pair. */
+    public void reconcileContainerEnd(NetworkDiff differences, String where, NetworkNamespace container, VethPair veth)
+            throws IOException {
+        differences.reconcile(
+                "interface of " + where,
+                () -> differences.inventory(container).compareContainerEnd(differences, where, veth),
+                () -> {
+                    if (differences
+                            .inventory(container)
+                            .link(veth.link())
+                            .filter(link -> link.macAddress().equals(veth.macAddress()))
+                            .isEmpty()) {
+                        // It was renamed, moved or replaced. The host's reconciler recreates a missing pair.
+                        deleteVeth(veth.hostLink());
+                        return;
+                    }
+                    setUp(container, veth.link(), veth.addresses());
+                    container.run(() -> {
+                        try (Netlink netlink = Netlink.open()) {
+                            for (Subnet address : veth.addresses()) {
+                                netlink.restorePrefixRoute(
+                                        netlink.require(veth.link()).index(), address);
+                            }
+                        }
+                        return true;
+                    });
+                });
+    }
+
+    public static void setUpLoopback(NetworkNamespace container) throws IOException {
+        container.run(() -> {
+            try (Netlink netlink = Netlink.open()) {
+                netlink.setUp(netlink.require("lo").index());
+            }
+            return true;
         });
     }
 

@@ -106,6 +106,7 @@ public final class Netlink implements AutoCloseable {
 
     // Netlink protocols.
     static final int ROUTE = 0;
+    private static final int SOCK_DIAG = 4;
     static final int XFRM = 6;
     static final int NETFILTER = 12;
 
@@ -137,6 +138,11 @@ public final class Netlink implements AutoCloseable {
     /** Opens an XFRM socket, for IPsec. */
     static Netlink openForXfrm() throws IOException {
         return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, XFRM));
+    }
+
+    /** Opens a sock_diag socket, which lists the namespace's sockets. */
+    static Netlink openForSocketDiagnostics() throws IOException {
+        return new Netlink(LinuxSockets.socket(LinuxSockets.AF_NETLINK, LinuxSockets.SOCK_RAW, SOCK_DIAG));
     }
 
     /** Opens a netfilter socket, which saves one {@code nft} or {@code conntrack} process for each change. */

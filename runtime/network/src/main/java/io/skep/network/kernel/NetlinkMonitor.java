@@ -30,10 +30,10 @@ public final class NetlinkMonitor implements AutoCloseable {
     private static final int STOP = -1;
 
     // Multicast groups of linux/rtnetlink.h, linux/xfrm.h and linux/netfilter/nfnetlink.h.
-    private static final int LINKS = group(1);
+    static final int LINKS = group(1);
     private static final int NEIGHBOURS = group(3);
-    private static final int ADDRESSES = group(5) | group(9);
-    private static final int ROUTES = group(7) | group(11);
+    static final int ADDRESSES = group(5) | group(9);
+    static final int ROUTES = group(7) | group(11);
     private static final int RULES = group(8);
     private static final int SYSCTLS = group(24) | group(25);
     private static final int IPSEC = group(3) | group(4);

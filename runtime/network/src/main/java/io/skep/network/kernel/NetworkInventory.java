@@ -32,6 +32,14 @@ public record NetworkInventory(
         return links.stream().filter(each -> each.name().equals(name)).findFirst();
     }
 
+    /** Whether an interface that is up has an address. */
+    public boolean isUp(InetAddress address) {
+        return links.stream()
+                .filter(Netlink.Link::up)
+                .flatMap(link -> addresses.getOrDefault(link.index(), List.of()).stream())
+                .anyMatch(each -> each.address().equals(address));
+    }
+
     private int index(String name) {
         return link(name).map(Netlink.Link::index).orElse(0);
     }
@@ -85,7 +93,7 @@ public record NetworkInventory(
     }
 
     /** Compares the container's end of a veth pair; this is the container's inventory. */
-    public void compareContainerEnd(NetworkDiff differences, String where, Bridges.VethPair veth) {
+    void compareContainerEnd(NetworkDiff differences, String where, Bridges.VethPair veth) {
         if (!compareLink(differences, where, veth.link(), veth.addresses(), NetworkDiff.RESTART_CONTAINER)) {
             return;
         }

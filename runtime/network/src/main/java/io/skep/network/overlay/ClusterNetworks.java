@@ -657,6 +657,22 @@ public final class ClusterNetworks implements AutoCloseable {
         services.compare(comparison);
     }
 
+    /** Compares and repairs an endpoint's interface and routes inside its container. */
+    public synchronized void compareInside(NetworkDiff differences, String networkId, String endpointId)
+            throws IOException {
+        JoinedNetwork joined = networks.get(networkId);
+        OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
+        OverlayContainer tracked = endpoint == null ? null : containers.get(endpoint.container());
+        if (joined != null && joined.links != null && endpoint != null && tracked != null) {
+            joined.links.compareInside(differences, endpoint, tracked.namespace);
+        }
+    }
+
+    /** Restores a container's virtual IP rules, if some were deleted. */
+    public void reconcileRules(NetworkDiff differences, String container) throws IOException {
+        services.reconcileRules(differences, container);
+    }
+
     // ---- virtual IP rules in containers
 
     private OverlayContainer trackContainer(

@@ -160,6 +160,11 @@ final class OverlayLinks implements AutoCloseable {
             removePeer(address.address());
         }
         bridges.addVeth(container, vethPair(own, hostLink, link, hardware, addresses));
+        addSegmentRoutes(container, link, addresses);
+    }
+
+    private void addSegmentRoutes(NetworkNamespace container, String link, List<Subnet> addresses) throws IOException {
+        int own = segment(addresses.getFirst().address());
         container.run(() -> {
             try (Netlink inContainer = Netlink.open()) {
                 int index = inContainer.require(link).index();
@@ -222,7 +227,10 @@ final class OverlayLinks implements AutoCloseable {
                     () -> addVeth(container.getValue(), at.hostLink(), at.link(), at.macAddress(), at.addresses()));
         }
         if (!differences.isRepairing()) {
-            compareRest(differences, where, containers);
+            for (Map.Entry<OverlayEndpoint, NetworkNamespace> container : containers.entrySet()) {
+                compareInside(differences, container.getKey(), container.getValue());
+            }
+            compareStale(differences, where, containers.keySet());
         }
     }
 
@@ -238,8 +246,29 @@ final class OverlayLinks implements AutoCloseable {
         return vethPair(own, endpoint.hostLink(), endpoint.link(), endpoint.macAddress(), endpoint.addresses());
     }
 
-    /** Reports the differences that are never repaired: those inside containers, and unexpected interfaces. */
-    private void compareRest(NetworkDiff differences, String where, Map<OverlayEndpoint, NetworkNamespace> containers)
+    /** Compares and repairs an endpoint's interface and routes inside its container. */
+    void compareInside(NetworkDiff differences, OverlayEndpoint endpoint, NetworkNamespace container)
+            throws IOException {
+        String who = differences.container(endpoint.container()) + " in network " + network.name();
+        bridges.reconcileContainerEnd(differences, who, container, vethPair(endpoint));
+        int own = segment(endpoint.addresses().getFirst().address());
+        differences.reconcile(
+                "routes of " + who,
+                () -> {
+                    for (SegmentRoute way : segmentRoutes(own, endpoint.addresses())) {
+                        if (!differences.inventory(container).routes(way.destination(), way.gateway())) {
+                            differences.add(
+                                    who,
+                                    "route to " + way.destination().network() + " is missing",
+                                    NetworkDiff.RESTART_CONTAINER);
+                        }
+                    }
+                },
+                () -> addSegmentRoutes(container, endpoint.link(), endpoint.addresses()));
+    }
+
+    /** Reports unexpected interfaces, which are never removed. */
+    private void compareStale(NetworkDiff differences, String where, Set<OverlayEndpoint> endpoints)
             throws IOException {
         NetworkInventory there = differences.inventory(inside);
         Set<String> links = new HashSet<>(Set.of("lo"));
@@ -247,22 +276,7 @@ final class OverlayLinks implements AutoCloseable {
             links.add("br" + i);
             links.add("vxlan" + i);
         }
-        for (Map.Entry<OverlayEndpoint, NetworkNamespace> container : containers.entrySet()) {
-            OverlayEndpoint endpoint = container.getKey();
-            int own = segment(endpoint.addresses().getFirst().address());
-            links.add(endpoint.hostLink());
-            String who = differences.container(endpoint.container()) + " in " + where;
-            NetworkInventory inContainer = NetworkInventory.of(container.getValue());
-            inContainer.compareContainerEnd(differences, who, vethPair(endpoint));
-            for (SegmentRoute way : segmentRoutes(own, endpoint.addresses())) {
-                if (!inContainer.routes(way.destination(), way.gateway())) {
-                    differences.add(
-                            who,
-                            "route to " + way.destination().network() + " is missing",
-                            NetworkDiff.RESTART_CONTAINER);
-                }
-            }
-        }
+        endpoints.forEach(endpoint -> links.add(endpoint.hostLink()));
         for (Netlink.Link link : there.links()) {
             if (!links.contains(link.name())) {
                 differences.add(

@@ -1,6 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.common.NodeConditions;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
@@ -110,12 +111,18 @@ public final class KernelServiceNetwork implements ServiceNetwork {
 
     @Override
     public void compare(NftablesComparison comparison) throws IOException {
-        // The rules inside containers are never repaired.
+        // The rules inside containers are repaired one container at a time.
         if (!comparison.differences().isRepairing()) {
             addresses.compare(comparison);
             addressesOfIpv6.compare(comparison);
         }
         mesh.compare(comparison);
+    }
+
+    @Override
+    public void reconcileRules(NetworkDiff differences, String container) throws IOException {
+        addresses.reconcile(differences, container);
+        addressesOfIpv6.reconcile(differences, container);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.common.Subnet;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
 import java.io.IOException;
@@ -172,6 +173,11 @@ public interface ServiceNetwork extends AutoCloseable {
 
     /** Compares the kernel with the desired state. */
     void compare(NftablesComparison comparison) throws IOException;
+
+    /** Restores a container's virtual IP rules, if some were deleted. */
+    default void reconcileRules(NetworkDiff differences, String container) throws IOException {
+        // An implementation without kernel state has nothing to restore.
+    }
 
     /**
      * Deletes unreplied connections to unreachable tasks, so that retries reach other ones. The tasks must already be

@@ -2,6 +2,7 @@ package io.skep.network.service;
 
 import io.skep.common.Subnet;
 import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.service.NatConnections.Filter;
@@ -50,6 +51,7 @@ final class VipLoadBalancer {
         final Map<Service, List<Backend>> known = new HashMap<>();
         final @Nullable IngressLink ingress;
         boolean hasTable;
+        boolean updateFailed;
 
         AttachedContainer(Attachment attachment, @Nullable IngressLink ingress) {
             this.ingress = ingress;
@@ -271,6 +273,7 @@ final class VipLoadBalancer {
             });
             done = true;
         } finally {
+            attached.updateFailed = !done;
             if (!done) {
                 // The next update recreates the whole table.
                 attached.hasTable = false;
@@ -292,6 +295,39 @@ final class VipLoadBalancer {
                         return !VipRules.tableExists(socket, true);
                     }
                 });
+    }
+
+    /** Replaces a container's table if rules or elements were deleted from it, or if its last update failed. */
+    void reconcile(NetworkDiff differences, String container) throws IOException {
+        kernel.lock();
+        try {
+            AttachedContainer attached = containers.get(container);
+            if (attached == null) {
+                return;
+            }
+            String where = differences.container(container);
+            differences.reconcile(
+                    "virtual IPs in " + where,
+                    () -> {
+                        if (attached.updateFailed || (attached.hasTable && !isComplete(attached))) {
+                            differences.add(where, "load balancer rules are missing", NetworkDiff.RESTART_ENGINE);
+                        }
+                    },
+                    () -> {
+                        attached.hasTable = false;
+                        attached.known.clear();
+                        attached.updateFailed = false;
+                        update(attached, services.keySet(), true);
+                    });
+        } finally {
+            kernel.unlock();
+        }
+    }
+
+    private boolean isComplete(AttachedContainer attached) throws IOException {
+        VipRules applied = new VipRules(six).createTable(attached.ingress, attached.attachment.ports());
+        attached.known.forEach((service, backends) -> applied.put(service.address(), enabled(backends), 0, false));
+        return applied.isCompleteIn(attached.attachment.namespace());
     }
 
     /** Compares the rules in the containers with the desired state. */

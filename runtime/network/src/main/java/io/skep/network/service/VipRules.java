@@ -5,6 +5,8 @@ import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxSockets;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetlinkMessage;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.NftablesCounts;
 import io.skep.network.service.ServiceNetwork.Port;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -111,6 +113,8 @@ final class VipRules {
     private final NetlinkMessage request = new NetlinkMessage(BEGIN, Netlink.REQUEST).netfilter(LINK, SUBSYSTEM);
     private final Family family;
     private int maps;
+    private int rules;
+    private int elements;
 
     /** @param six whether the rules are for IPv6 virtual IPs, which have a separate table */
     VipRules(boolean six) {
@@ -249,6 +253,7 @@ final class VipRules {
         if (known) {
             message(DELETE_RULES, 0).attribute(1, TABLE).attribute(2, chain);
         } else {
+            elements++;
             message(NEW_CHAIN, Netlink.CREATE).attribute(1, TABLE).attribute(3, chain);
             message(NEW_ELEMENT, Netlink.CREATE)
                     .attribute(1, TABLE)
@@ -336,6 +341,12 @@ final class VipRules {
         return this;
     }
 
+    /** Whether a namespace's table has at least the rules and virtual IPs that this transaction would add. */
+    boolean isCompleteIn(NetworkNamespace namespace) throws IOException {
+        return NftablesCounts.rules(namespace, family.number, TABLE) >= rules
+                && NftablesCounts.elements(namespace, family.number, TABLE, SERVICES) >= elements;
+    }
+
     /** Commits the transaction. */
     void apply(Netlink socket) throws IOException {
         if (request.count() == 1) {
@@ -367,6 +378,7 @@ final class VipRules {
     }
 
     private void rule(String chain, Runnable expressions) {
+        rules++;
         message(NEW_RULE, Netlink.CREATE | Netlink.APPEND)
                 .attribute(1, TABLE)
                 .attribute(2, chain)

@@ -14,8 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -29,7 +32,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Deploys applications of real programs with {@code skep stack deploy} and no flags, from a registry with TLS and token
  * authentication. Each starts on the worker, is used and updated, and must keep its data when the worker is drained.
- * {@code -Dskep.apps=all} adds the two with databases.
+ * {@code skep status} must never call one unreachable. {@code -Dskep.apps=all} adds the two with databases, and watches
+ * all three for ten minutes.
  */
 @ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -42,10 +46,14 @@ class RealApplicationsTest {
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(3);
 
+    private static final Duration WATCH = Duration.ofMinutes(10);
+
     private final Lab lab = new Lab("apps");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);
+    private final Set<String> falseAlarms = new LinkedHashSet<>();
+    private final Set<String> pushed = new HashSet<>();
     private LabTlsRegistry registry;
 
     @BeforeAll
@@ -70,12 +78,24 @@ class RealApplicationsTest {
     void useOnlyTheWorker() {
         setAvailability(manager, "pause");
         setAvailability(worker, "active");
+        falseAlarms.clear();
     }
 
     @AfterEach
     void removeStacks() {
+        checkStatus();
         for (String stack : manager.docker("stack", "ls", "--format={{.Name}}").lines()) {
             manager.docker("stack", "rm", stack).expect();
+        }
+        assertThat(falseAlarms).isEmpty();
+    }
+
+    /** Keeps the output of {@code skep status} if it calls a running task unreachable. */
+    private void checkStatus() {
+        String status = manager.skep("status").out();
+        assertThat(status).contains("Services");
+        if (status.contains("none is reachable") || status.contains("not fully reachable")) {
+            falseAlarms.add(status);
         }
     }
 
@@ -90,15 +110,23 @@ class RealApplicationsTest {
         private final Path directory;
 
         Project(String name, String... images) throws IOException {
+            this(name, name, images);
+        }
+
+        /** @param name of the directory, and so of the stack */
+        Project(String application, String name, String[] images) throws IOException {
             this.name = name;
             this.directory = lab.state().resolve(name);
             for (String image : images) {
+                if (!pushed.add(image)) {
+                    continue;
+                }
                 Path archive = lab.state().resolve(image + ".tar");
                 Shell.run(SETUP_TIMEOUT, Map.of(), List.of(APPS + "/make-image", image, archive.toString()))
                         .expect();
                 registry.push(archive, image + ":latest");
             }
-            Shell.run("cp", "-r", APPS.resolve(name).toString(), directory.toString())
+            Shell.run("cp", "-r", APPS.resolve(application).toString(), directory.toString())
                     .expect();
             run("git", "init", "--quiet").expect();
             run("git", "add", ".").expect();
@@ -112,7 +140,10 @@ class RealApplicationsTest {
         }
 
         Shell.Result stack(String subcommand) {
-            return run(HOME + "/bin/skep", "stack", subcommand);
+            checkStatus();
+            Shell.Result result = run(HOME + "/bin/skep", "stack", subcommand);
+            checkStatus();
+            return result;
         }
 
         void edit(String file, String from, String to) throws IOException {
@@ -139,7 +170,11 @@ class RealApplicationsTest {
             Await.until(
                     "all tasks run on the manager",
                     DRAIN_TIMEOUT,
-                    () -> containers(worker).isEmpty() && containers(manager).size() == count,
+                    () -> {
+                        checkStatus();
+                        return containers(worker).isEmpty()
+                                && containers(manager).size() == count;
+                    },
                     () -> manager.docker("stack", "ps", "--no-trunc", name).out()
                             + manager.skep("volume", "ls").out());
         }
@@ -245,5 +280,39 @@ class RealApplicationsTest {
 
         notes.stack("rollback").expect();
         Await.untilContains(() -> http(url), "2: FIRST, SECOND");
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "skep.apps", matches = "all", disabledReason = "bin/test --long apps runs it")
+    void noApplicationIsCalledUnreachableInTenMinutes() throws IOException {
+        new Project("site", "watched-site", new String[] {"nginx"})
+                .stack("deploy")
+                .expect();
+        new Project("blog", "watched-blog", new String[] {"wordpress", "mariadb"})
+                .stack("deploy")
+                .expect();
+        new Project("notes", "watched-notes", new String[] {"postgres", "redis", "python"})
+                .stack("deploy")
+                .expect();
+        String url = "http://" + manager.address();
+        Map<String, String> pages = Map.of(
+                url + ":8080/",
+                "Release one",
+                url + ":8081/wp-admin/install.php",
+                "weblog_title",
+                url + ":8082/",
+                "None:");
+        pages.forEach((page, text) -> Await.untilContains(() -> http(page), text));
+
+        long start = System.nanoTime();
+        Await.until(
+                "the watch ends",
+                WATCH.multipliedBy(2),
+                () -> {
+                    pages.forEach((page, text) -> assertThat(http(page)).contains(text));
+                    checkStatus();
+                    return !falseAlarms.isEmpty() || System.nanoTime() - start >= WATCH.toNanos();
+                },
+                falseAlarms::toString);
     }
 }

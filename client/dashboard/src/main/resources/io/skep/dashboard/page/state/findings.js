@@ -40,3 +40,17 @@ export const clusterStatus = () => query('status', loadStatus, 4000, String(clus
 
 /** @param {string} id of a node, service or volume */
 export const findingsAbout = (id) => clusterStatus().data?.Findings.filter((finding) => finding.ID === id) ?? [];
+
+/**
+ * Only the findings tell that a service whose tasks all run is unreachable or keeps failing.
+ * @param {Api.Service} service
+ * @returns {ReturnType<typeof serviceStatus>}
+ */
+export function observedStatus(service) {
+  const status = serviceStatus(service);
+  const finding = findingsAbout(service.ID).find(({ Kind, Message }) => Kind === 'service' && Message.includes(', but '));
+  if (status.tone !== 'ok' || !finding) {
+    return status;
+  }
+  return finding.Severity === 'critical' ? { label: 'unreachable', tone: 'critical' } : { label: 'degraded', tone: 'warning' };
+}

@@ -3,8 +3,9 @@
 import { h } from '../lib/dom.js';
 import { compareText, formatBytes, formatCores, shortImage } from '../lib/format.js';
 import { cluster } from '../state/cluster.js';
+import { observedStatus } from '../state/findings.js';
 import {
-  findService, isJob, nodeAddress, replicaCounts, serviceError, serviceStatus, stackOf, tasksOfService, updateProgress, urgency,
+  findService, isJob, nodeAddress, replicaCounts, serviceError, stackOf, tasksOfService, updateProgress, urgency,
 } from '../state/model.js';
 import { routesOf } from '../state/proxy.js';
 import { currentUsage } from '../state/usage.js';
@@ -82,7 +83,7 @@ export function usageColumns(idOf) {
 /** @param {Api.Service} service */
 function statusCell(service) {
   const update = updateProgress(service);
-  return badge(update ? { ...update.status, label: `${update.status.label} ${update.done}/${update.total}` } : serviceStatus(service));
+  return badge(update ? { ...update.status, label: `${update.status.label} ${update.done}/${update.total}` } : observedStatus(service));
 }
 
 /**
@@ -90,7 +91,7 @@ function statusCell(service) {
  * @param {{whenEmpty?: string, brief?: boolean, showStack?: boolean}} options a brief table has fewer columns, and problems first
  */
 export function serviceTable(services, { whenEmpty, brief = false, showStack = false }) {
-  const rank = new Map(services.map((service) => [service, brief ? Math.min(2, urgency(serviceStatus(service))) : 0]));
+  const rank = new Map(services.map((service) => [service, brief ? Math.min(2, urgency(observedStatus(service))) : 0]));
   return table({
     label: brief ? 'Services by urgency' : 'Services',
     rows: services.toSorted((a, b) => Number(rank.get(a)) - Number(rank.get(b)) || compareText(a.Spec.Name, b.Spec.Name)),
@@ -108,7 +109,7 @@ export function serviceTable(services, { whenEmpty, brief = false, showStack = f
         sortKey: (service) => service.Spec.Name,
       },
       showStack && { title: 'Stack', cell: (service) => stackOf(service) && link(stackOf(service), 'stack', stackOf(service)), sortKey: stackOf },
-      { title: 'Status', cell: statusCell, sortKey: (service) => urgency(serviceStatus(service)) },
+      { title: 'Status', cell: statusCell, sortKey: (service) => urgency(observedStatus(service)) },
       {
         title: 'Replicas',
         style: 'number',

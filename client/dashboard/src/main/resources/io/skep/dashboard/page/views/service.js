@@ -4,7 +4,7 @@ import { serviceActions } from '../actions/service-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, compareText, plural } from '../lib/format.js';
 import { cluster } from '../state/cluster.js';
-import { findingsAbout } from '../state/findings.js';
+import { findingsAbout, observedStatus } from '../state/findings.js';
 import { isCurrent, isJob, newestFirst, nodeName, replicaCounts, serviceStatus, stackOf, tasksOfService, updateProgress } from '../state/model.js';
 import { routesOf } from '../state/proxy.js';
 import { actionBar } from '../ui/action-dialog.js';
@@ -65,7 +65,7 @@ export default function servicePage(route) {
     stack && ['stack ', link(stack, 'stack', stack)],
   ], ' · ');
   return [
-    pageHeader({ title: service.Spec.Name, parent: PARENT, status: serviceStatus(service), subtitle, actions: actionBar(serviceActions(service)) }),
+    pageHeader({ title: service.Spec.Name, parent: PARENT, status: observedStatus(service), subtitle, actions: actionBar(serviceActions(service)) }),
     tabs(route, { '': 'Details', logs: 'Logs' }),
     route.tab === 'logs' ? logViewer('service', service.ID) : details(service),
   ];

@@ -1,0 +1,16 @@
+package io.skep.network;
+
+import io.skep.network.kernel.NamespaceProbe.BoundSocket;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a running container's network namespace, after what could be repaired was.
+ *
+ * @param sockets without those of the embedded DNS server; null if they are unknown, as on the host's network
+ * @param problems the differences that remain, such as "interface eth0 is down"
+ * @param publishedAddress the IPv4 address that its published ports lead to, or empty
+ */
+public record SandboxObservation(@Nullable List<BoundSocket> sockets, List<String> problems, String publishedAddress) {
+    public static final SandboxObservation UNKNOWN = new SandboxObservation(null, List.of(), "");
+}

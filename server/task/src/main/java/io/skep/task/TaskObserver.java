@@ -1,0 +1,141 @@
+package io.skep.task;
+
+import io.skep.common.EngineException;
+import io.skep.common.Times;
+import io.skep.control.model.TaskPorts;
+import io.skep.engine.container.Container;
+import io.skep.engine.record.ContainerState;
+import io.skep.engine.record.ContainerStatus;
+import io.skep.wire.PortConfig.Protocol;
+import io.skep.wire.Reachability;
+import io.skep.wire.Task;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when a running task is checked, and keeps its reachability report. It runs in the task's await operation, so
+ * a repair never overlaps with the task's shutdown, and a slow one delays no other task.
+ *
+ * <p>One thread calls {@link #poll}; any may read the report.
+ */
+final class TaskObserver {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskObserver.class);
+
+    private static final Duration PERIOD = Duration.ofSeconds(10);
+
+    /** While a task starts, and while a change is undecided. */
+    private static final Duration SHORT_PERIOD = Duration.ofSeconds(2);
+
+    private static final Duration STARTING = Duration.ofMinutes(1);
+
+    private final Container container;
+    private final TaskCheck check;
+    private final ReachabilityFilter filter;
+    private final Runnable onChange;
+    private final long startNanos;
+    private volatile @Nullable Reachability report;
+    private Run run;
+    private int reportedPid;
+    private long dueNanos;
+
+    /** The part of a container's state whose change is checked at once. */
+    private record Run(int pid, ContainerStatus status, String health) {
+        static Run of(ContainerState state) {
+            return new Run(state.getPid(), state.getStatus(), state.getHealth().getStatus());
+        }
+    }
+
+    /**
+     * @param reported the task's last report, or null
+     * @param onChange called when the task's status has to be reported again
+     */
+    TaskObserver(
+            EngineExecutor executor,
+            Task task,
+            Container container,
+            @Nullable Reachability reported,
+            Runnable onChange) {
+        this.container = container;
+        this.onChange = onChange;
+        this.report = reported;
+        Set<Integer> tcp = TaskPorts.served(task);
+        Set<Integer> udp = TaskPorts.published(task, Protocol.UDP);
+        this.check = new TaskCheck(executor, container, udp);
+        this.filter = new ReachabilityFilter(report, socket -> socket.getUdp() || tcp.contains(socket.getPort()));
+        ContainerState state = container.record().getState();
+        long now = System.nanoTime();
+        long ageMillis =
+                Duration.between(Times.of(state.getStartedAt()), Instant.now()).toMillis();
+        this.startNanos = now
+                - Duration.ofMillis(Math.clamp(ageMillis, 0, TaskPorts.STARTUP_MAX.toMillis()))
+                        .toNanos();
+        this.run = Run.of(state);
+        this.reportedPid = state.getPid();
+        this.dueNanos = next(now, SHORT_PERIOD);
+    }
+
+    /** Returns the report in a task's status, without the leader's part; null if it has none. */
+    static @Nullable Reachability reported(Task task) {
+        return task.getStatus().getContainer().hasReachability()
+                ? task.getStatus().getContainer().getReachability().toBuilder()
+                        .clearClosed()
+                        .build()
+                : null;
+    }
+
+    @Nullable
+    Reachability report() {
+        return report;
+    }
+
+    /** Checks the task if that is due, and returns the nanoseconds until the next check. */
+    long poll(Task task) throws InterruptedException {
+        long now = System.nanoTime();
+        Duration age = Duration.ofNanos(now - startNanos);
+        Run before = run;
+        run = Run.of(container.record().getState());
+        if (run.pid() != before.pid()) {
+            filter.restarted(age);
+        }
+        if (!run.equals(before) || now - dueNanos >= 0) {
+            observe(task, age);
+            boolean unsettled = filter.isUndecided() || age.compareTo(STARTING) < 0;
+            dueNanos = next(System.nanoTime(), unsettled ? SHORT_PERIOD : PERIOD);
+        }
+        return dueNanos - System.nanoTime();
+    }
+
+    /** All tasks are due at the same moments, so that an idle node wakes once for all of them. */
+    private static long next(long nowNanos, Duration period) {
+        return nowNanos - Math.floorMod(nowNanos, period.toNanos()) + period.toNanos();
+    }
+
+    private void observe(Task task, Duration age) throws InterruptedException {
+        TaskCheck.Result result;
+        try {
+            result = check.run(task);
+        } catch (IOException | EngineException e) {
+            LOG.debug("failed to check task: task.id={}: {}", task.getId(), e.getMessage());
+            return;
+        } catch (RuntimeException e) {
+            // It would otherwise end the task.
+            LOG.error("internal error while checking task: task.id={}", task.getId(), e);
+            return;
+        }
+        if (result == null) {
+            return;
+        }
+        Reachability next = filter.add(result.sockets(), result.broken(), age);
+        // A restart also changes the host ports that the engine has chosen.
+        if (!next.equals(report) || run.pid() != reportedPid) {
+            report = next;
+            reportedPid = run.pid();
+            onChange.run();
+        }
+    }
+}

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Reads the IPv4 subnets that this host has routes to, so that managers can allocate overlay subnets that do not
- * overlap them.
+ * overlap them, and its default gateways.
  */
 final class HostRoutes {
     private static final Path TABLE = Path.of("/proc/net/route");
@@ -31,6 +31,21 @@ final class HostRoutes {
     static List<String> read() {
         try (Stream<String> lines = Files.lines(TABLE, StandardCharsets.ISO_8859_1)) {
             return parse(lines);
+        } catch (IOException | UncheckedIOException _) {
+            return List.of();
+        }
+    }
+
+    /** Returns the default gateways of the main table, the preferred one first. Skep has its own in other tables. */
+    static List<String> gateways() {
+        try (Stream<String> lines = Files.lines(TABLE, StandardCharsets.ISO_8859_1)) {
+            return lines.skip(1)
+                    .limit(LINES_MAX)
+                    .map(line -> line.split("\\s+", -1))
+                    .filter(fields -> fields.length > 7 && prefix(fields[7]) == 0 && !fields[2].equals("00000000"))
+                    .map(fields -> address(fields[2]))
+                    .distinct()
+                    .toList();
         } catch (IOException | UncheckedIOException _) {
             return List.of();
         }

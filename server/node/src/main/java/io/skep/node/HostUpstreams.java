@@ -4,7 +4,6 @@ import io.skep.common.Subnet;
 import io.skep.linux.AtomicFiles;
 import io.skep.network.NetworkFiles;
 import io.skep.network.dns.UpstreamSources;
-import io.skep.network.kernel.Netlink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -44,18 +43,7 @@ final class HostUpstreams implements UpstreamSources {
 
     @Override
     public List<InetAddress> gateways() {
-        try (Netlink netlink = Netlink.open()) {
-            return netlink.routes().stream()
-                    .filter(route -> route.destination().length() == 0)
-                    .flatMap(route -> Stream.ofNullable(route.gateway()))
-                    .filter(gateway -> !gateway.isLinkLocalAddress())
-                    .distinct()
-                    .limit(GATEWAYS_MAX)
-                    .toList();
-        } catch (IOException e) {
-            LOG.debug("lan dns: failed to read the host's routes: {}", e.getMessage());
-            return List.of();
-        }
+        return HostRoutes.gateways().stream().limit(GATEWAYS_MAX).map(Subnet::address).toList();
     }
 
     @Override

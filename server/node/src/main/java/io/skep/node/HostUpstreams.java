@@ -43,7 +43,10 @@ final class HostUpstreams implements UpstreamSources {
 
     @Override
     public List<InetAddress> gateways() {
-        return HostRoutes.gateways().stream().limit(GATEWAYS_MAX).map(Subnet::address).toList();
+        return HostRoutes.gateways().stream()
+                .limit(GATEWAYS_MAX)
+                .map(Subnet::address)
+                .toList();
     }
 
     @Override

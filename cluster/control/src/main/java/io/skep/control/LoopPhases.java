@@ -11,6 +11,7 @@ import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.data.DataRecorder;
+import io.skep.control.follow.WaitingDeployments;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.orchestrator.GlobalOrchestrator;
@@ -180,7 +181,7 @@ final class LoopPhases {
     }
 
     private List<Loop> cleanup() {
-        return List.of(new OldVersionReaper(state), new TaskReaper(state, slots, restarts));
+        return List.of(new OldVersionReaper(state), new TaskReaper(state, slots, restarts), new WaitingDeployments());
     }
 
     /** Runs last, so that {@link RegistryExpiry} sees the images of the tasks that this step creates. */

@@ -229,7 +229,7 @@ public final class Routes {
         new NodeEndpoints(clusterProvider).addTo(router);
         new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
         new JobEndpoints(clusterProvider).addTo(router);
-        new StackCheckEndpoints(clusterProvider).addTo(router);
+        new StackCheckEndpoints(clusterProvider, surveyor.dataChanges()).addTo(router);
         new StackUpdateEndpoints(clusterProvider, surveyor).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);

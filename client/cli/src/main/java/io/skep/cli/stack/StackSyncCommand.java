@@ -24,7 +24,10 @@ final class StackSyncCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NAME", description = "Name of the stack")
     private String name = "";
 
-    @Option(names = "--force", description = "Deploy the commit again, to retry it or to discard manual changes")
+    @Option(
+            names = "--force",
+            description =
+                    "Deploy the commit again, to retry it, to accept that it leaves data behind, or to discard manual changes")
     private boolean force;
 
     @Option(

@@ -32,6 +32,11 @@ final class VolumeExportCommand implements Callable<Integer> {
     @Option(names = "--node", paramLabel = "NODE", description = "Write DIR on this node, which must have the volume")
     private String node = "";
 
+    @Option(
+            names = "--replace",
+            description = "With --node: keep a DIR that has files as DIR.replaced-TIME, and write a new one")
+    private boolean replace;
+
     VolumeExportCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -43,11 +48,14 @@ final class VolumeExportCommand implements Callable<Integer> {
         if (directory.isEmpty()) {
             throw new IOException("invalid directory \"\": expected a path");
         }
+        if (replace && node.isEmpty()) {
+            throw new IOException("--replace needs --node; on this computer, move the directory away yourself");
+        }
         String path = VolumeCommand.path(name) + "/export";
         if (node.isEmpty()) {
             DirectoryDownload.requireUsable(Path.of(directory));
         } else {
-            path += options.queryOn(node);
+            path += options.queryOn(node) + "&replace=" + replace;
         }
         try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), path)) {
             terminal.out().println("Exporting volume " + name + " to " + directory + ".");

@@ -4,6 +4,8 @@ import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.volume.DataMount;
+import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.control.volume.VolumePlacement;
@@ -13,12 +15,17 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BindSource;
 import io.skep.wire.BindSource.Presence;
+import io.skep.wire.DataRecord;
+import io.skep.wire.DataUse;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +81,8 @@ public final class BindPlacement {
                 .filter(node -> tie(node) == null && missing(node).isEmpty())
                 .toList();
         if (chosen.isEmpty()) {
-            chosen = candidates.stream().filter(node -> obstacle(node) == null).toList();
+            chosen = nearEarlierData(
+                    candidates.stream().filter(node -> obstacle(node) == null).toList());
         }
         if (chosen.isEmpty()) {
             // The same reason at every attempt, so that the status is not rewritten.
@@ -94,6 +102,31 @@ public final class BindPlacement {
                         .map(Node::getId)
                         .collect(Collectors.toSet())::contains,
                 null);
+    }
+
+    /** A source that replaces other data is created on that data's node, where one command can fill it. */
+    private List<Node> nearEarlierData(List<Node> nodes) {
+        if (nodes.size() < 2 || !DataMount.mayHaveAny(task)) {
+            return nodes;
+        }
+        Set<DataMount.Key> mounts = DataMount.of(state, task).stream()
+                .filter(mount -> paths.contains(mount.source()))
+                .map(DataMount::key)
+                .collect(Collectors.toSet());
+        Set<String> earlier = new HashSet<>();
+        for (DataRecord data : state.dataRecords().values()) {
+            for (DataUse use : data.getUsesList()) {
+                if (use.getState() == DataUse.State.CURRENT
+                        && mounts.contains(
+                                DataMount.Key.of(use.toBuilder().clearSlot().build()))) {
+                    VolumeRecord pinning = DataRecords.pinning(state, data.getSource(), use);
+                    earlier.add(pinning == null ? use.getNodeId() : pinning.getNodeId());
+                }
+            }
+        }
+        List<Node> near =
+                nodes.stream().filter(node -> earlier.contains(node.getId())).toList();
+        return near.isEmpty() ? nodes : near;
     }
 
     /** Returns why a task that moves to a node would miss data which it has elsewhere, or null. */

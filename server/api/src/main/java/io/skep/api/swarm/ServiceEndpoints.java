@@ -163,11 +163,16 @@ public final class ServiceEndpoints {
         ServiceSpec spec = withAuth(withNetworkIds(read), call.header(REGISTRY_AUTH));
         VolumeSurveyor.Result volumes = surveyor.forService("", spec);
         ClusterState before = clusterProvider.cluster().localState();
+        ClusterState whole = surveyor.dataChanges().state();
         CommandResult result = clusterProvider.execute(command -> volumes.addTo(command)
                 .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+        List<String> warnings =
+                new ArrayList<>(warnings(before, result.getService().getId()));
+        warnings.addAll(
+                surveyor.dataChanges().ofService(whole, result.getService().getId()));
         return Reply.json(201, JsonOut.object(out -> {
             out.text("ID", result.getService().getId());
-            out.textsOrNull("Warnings", warnings(before, result.getService().getId()));
+            out.textsOrNull("Warnings", warnings);
         }));
     }
 
@@ -190,6 +195,7 @@ public final class ServiceEndpoints {
         VolumeSurveyor.Result volumes = surveyor.forService(
                 current.getId(), rollback == UpdateServiceRequest.Rollback.NONE ? spec : current.getPreviousSpec());
         ClusterState before = clusterProvider.cluster().localState();
+        ClusterState whole = surveyor.dataChanges().state();
         clusterProvider.execute(command -> volumes.addTo(command)
                 .setUpdateService(UpdateServiceRequest.newBuilder()
                         .setServiceId(current.getId())
@@ -197,6 +203,7 @@ public final class ServiceEndpoints {
                         .setSpec(spec)
                         .setRollback(rollback)));
         warnings.addAll(warnings(before, current.getId()));
+        warnings.addAll(surveyor.dataChanges().ofService(whole, current.getId()));
         return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings)));
     }
 

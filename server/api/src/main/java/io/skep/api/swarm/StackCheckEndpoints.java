@@ -11,11 +11,15 @@ import io.skep.api.http.Router;
 import io.skep.api.json.NetworkJson;
 import io.skep.api.json.SecretJson;
 import io.skep.api.json.ServiceJson;
+import io.skep.api.volume.DataChangeCheck;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.ApiVersion;
+import io.skep.common.MountLabels;
+import io.skep.control.data.DataChange;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.control.volume.DataRecords;
 import io.skep.manager.DryRun;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -25,6 +29,7 @@ import io.skep.wire.CreateConfigRequest;
 import io.skep.wire.CreateNetworkRequest;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.Service;
@@ -36,7 +41,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code POST /skep/stacks/check}: runs the requests of a stack's deployment as a dry run. */
@@ -44,18 +51,20 @@ public final class StackCheckEndpoints {
     private static final int OBJECTS_MAX = 5000;
 
     private final ClusterProvider clusterProvider;
+    private final DataChangeCheck dataChanges;
 
     private record Rejection(String kind, String name, String message) {}
 
-    public StackCheckEndpoints(ClusterProvider clusterProvider) {
+    public StackCheckEndpoints(ClusterProvider clusterProvider, DataChangeCheck dataChanges) {
         this.clusterProvider = clusterProvider;
+        this.dataChanges = dataChanges;
     }
 
     public void addTo(Router router) {
         router.add("POST", "/skep/stacks/check", this::check);
     }
 
-    private Reply check(Call call) {
+    private Reply check(Call call) throws InterruptedException {
         JsonIn in = call.json();
         int count = in.texts("RemoveServices").size()
                 + Stream.of("Networks", "Secrets", "Configs", "Services")
@@ -66,7 +75,12 @@ public final class StackCheckEndpoints {
                     400, "the stack exceeds the limit of " + OBJECTS_MAX + " objects; split it into several");
         }
         Check check = new Check(clusterProvider.cluster().dryRun(Instant.now()), call.version());
+        ClusterState visible = check.dryRun.state();
         check.run(in);
+        // Only a stack that the caller may deploy reveals anything about its data.
+        List<Service> services = check.rejections.isEmpty() ? check.services : List.of();
+        List<DataChangeCheck.Warning> warnings = dataChanges.ofStack(visible, services);
+        Set<String> paths = dataChanges.pathsWithFiles(mountedPaths(services, in.texts("Paths")));
         return Reply.json(JsonOut.object(out -> {
             out.array("Errors", check.rejections, (item, rejection) -> {
                 item.text("Kind", rejection.kind());
@@ -74,7 +88,29 @@ public final class StackCheckEndpoints {
                 item.text("Message", rejection.message());
             });
             out.array("Services", check.results, (item, result) -> result.accept(item));
+            out.array("DataChanges", warnings, StackCheckEndpoints::write);
+            out.texts("PathsWithFiles", paths);
         }));
+    }
+
+    private static Set<String> mountedPaths(List<Service> services, List<String> paths) {
+        return services.stream()
+                .flatMap(service -> service.getSpec().getTask().getContainer().getMountsList().stream())
+                .filter(mount -> mount.getType() == Mount.Type.BIND)
+                .map(mount -> MountLabels.normalized(mount.getSource()))
+                .filter(Set.copyOf(paths)::contains)
+                .collect(Collectors.toSet());
+    }
+
+    private static void write(JsonOut out, DataChangeCheck.Warning warning) {
+        DataChange change = warning.change();
+        out.text("Service", change.service());
+        out.text("Target", change.path());
+        out.text("Source", change.from().source());
+        out.text("FormerStack", change.earlier().getStack());
+        out.flag("FormerServiceRuns", DataRecords.isActive(change.earlier()));
+        out.text("Subject", change.subject());
+        out.text("Message", warning.message());
     }
 
     private static final class Check {
@@ -82,6 +118,7 @@ public final class StackCheckEndpoints {
         private final ApiVersion version;
         private final List<Rejection> rejections = new ArrayList<>();
         private final List<Consumer<JsonOut>> results = new ArrayList<>();
+        private final List<Service> services = new ArrayList<>();
 
         Check(DryRun dryRun, ApiVersion version) {
             this.dryRun = dryRun;
@@ -121,7 +158,12 @@ public final class StackCheckEndpoints {
             // The services would only repeat that those objects are missing.
             if (rejections.isEmpty()) {
                 for (JsonIn service : in.objects("Services")) {
-                    attempt("service", service.object("Spec").text("Name"), () -> service(service));
+                    String name = service.object("Spec").text("Name");
+                    attempt("service", name, () -> service(service));
+                    Service stored = dryRun.state().services().byName(name);
+                    if (stored != null) {
+                        services.add(stored);
+                    }
                 }
             }
         }

@@ -5,7 +5,9 @@ import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.common.EngineException;
+import io.skep.common.MountLabels;
 import io.skep.engine.Engine;
+import io.skep.engine.container.Container;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.LocalTreeCopy;
 import io.skep.engine.copy.TreeReceiver;
@@ -14,6 +16,7 @@ import io.skep.engine.copy.TreeSize;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.linux.AtomicFiles;
@@ -34,6 +37,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A node's side of {@link VolumeTransferEndpoints}. Only node calls reach it. */
 final class LocalTransferEndpoints {
@@ -158,10 +162,14 @@ final class LocalTransferEndpoints {
             throw EngineException.notFound("the data directory of volume " + name + " is missing on its node");
         }
         Path data = Path.of(volume.getMountpoint());
+        Path kept = call.flag("replace") ? setAside(call.query("path"), engine) : null;
         Path target = call.query("path").isEmpty() ? null : target(call.query("path"), data);
         List<ContainerRecord> writers =
                 new VolumeUsers(engine.containers(), engine.volumes()).running(name, MountPoint::getWritable);
         return transfer(target == null ? new Object() : target, session -> {
+            if (kept != null) {
+                session.warn("the former content of the directory is kept as " + kept);
+            }
             if (!writers.isEmpty()) {
                 session.warn("container " + VolumeUsers.name(writers.getFirst())
                         + " can write to the volume, so the copy may be inconsistent; stop it for an exact one");
@@ -181,6 +189,47 @@ final class LocalTransferEndpoints {
             }
             return "";
         });
+    }
+
+    /** Renames a directory that has files, and returns its new path. An interrupted export resumes instead. */
+    private static @Nullable Path setAside(String path, Engine engine) throws IOException {
+        if (!Files.isDirectory(absolute(path))) {
+            return null;
+        }
+        Path real = source(path, engine);
+        if (MountLabels.isSystemPath(real.toString())
+                || real.startsWith(engine.volumes()
+                        .staging()
+                        .scratch()
+                        .toRealPath()
+                        .resolveSibling("")
+                        .normalize())) {
+            throw EngineException.invalid(path + " belongs to the system or to Skep; choose another directory");
+        }
+        try (Stream<Path> entries = Files.list(real)) {
+            if (entries.allMatch(entry -> entry.endsWith(PARTIAL))) {
+                return null;
+            }
+        }
+        for (Container container : engine.containers().all()) {
+            ContainerRecord record = container.record();
+            if (VolumeUsers.isRunning(record)
+                    && record.getMountsList().stream()
+                            .anyMatch(mount -> mount.getType().equals("bind")
+                                    && FileNames.path(mount.getSource()).startsWith(absolute(path)))) {
+                throw EngineException.conflict(
+                        path + " is in use by container " + VolumeUsers.name(record) + "; stop it first");
+            }
+        }
+        Path kept = real.resolveSibling(real.getFileName() + SharedDataSwap.replacedSuffix());
+        try {
+            Files.move(real, kept, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw EngineException.conflict(
+                    "failed to set " + path + " aside: " + e.getMessage() + "; empty it, and export without --replace");
+        }
+        DiskSync.directory(kept.resolveSibling("."));
+        return kept;
     }
 
     private static Path target(String path, Path data) throws IOException {

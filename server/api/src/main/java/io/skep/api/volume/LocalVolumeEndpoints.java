@@ -31,6 +31,7 @@ public final class LocalVolumeEndpoints {
         router.add("POST", PATH, this::list);
         router.add("DELETE", PATH + "/{name}", this::remove);
         NodePaths.addToNode(router);
+        NodeContents.addToNode(router, engineProvider);
         VolumeComparisonEndpoints.addToNode(router, engineProvider);
         new LocalTransferEndpoints(engineProvider).addTo(router);
     }

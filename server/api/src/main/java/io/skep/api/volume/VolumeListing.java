@@ -78,7 +78,9 @@ final class VolumeListing {
     /** Returns the names of the records, of the nodes' volumes, and of those that stacks have left on silent nodes. */
     NavigableSet<String> names(boolean withAnonymous) {
         NavigableSet<String> names = new TreeSet<>();
-        state.volumes().values().forEach(volume -> names.add(volume.getName()));
+        state.volumes().values().stream()
+                .filter(volume -> !VolumeRecords.isOnlyOldName(volume))
+                .forEach(volume -> names.add(volume.getName()));
         state.dataRecords().values().stream()
                 .map(DataRecord::getSource)
                 .filter(name ->

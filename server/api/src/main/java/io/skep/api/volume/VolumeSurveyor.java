@@ -61,6 +61,10 @@ public final class VolumeSurveyor {
         }
     }
 
+    public DataChangeCheck dataChanges() {
+        return new DataChangeCheck(clusterProvider);
+    }
+
     /** Surveys the volumes that a service's new spec pins, the bind sources that it locates, and its earlier data. */
     public Result forService(String serviceId, ServiceSpec spec) throws InterruptedException {
         Service service = Service.newBuilder().setId(serviceId).setSpec(spec).build();

@@ -47,7 +47,7 @@ final class VolumeTransferEndpoints {
 
     private Reply receive(Call call) throws InterruptedException {
         String name = ClusterVolumeEndpoints.name(call);
-        ClusterState state = clusterProvider.cluster().read();
+        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, call.query("path"));
         requireReplaceable(state, name);
         Node node = namedOrOwner(call, state, name);
         if (node == null) {
@@ -96,7 +96,7 @@ final class VolumeTransferEndpoints {
 
     private Reply send(Call call) throws InterruptedException {
         String name = ClusterVolumeEndpoints.name(call);
-        ClusterState state = clusterProvider.cluster().read();
+        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, call.query("path"));
         requireNoBind(state, name);
         Node node = namedOrOwner(call, state, name);
         if (node == null) {
@@ -193,7 +193,8 @@ final class VolumeTransferEndpoints {
                 .forward(
                         call,
                         node,
-                        path + "?node=" + node.getId() + "&path=" + encode(call.query("path")),
+                        path + "?node=" + node.getId() + "&path=" + encode(call.query("path")) + "&replace="
+                                + call.flag("replace"),
                         Router.InputMode.CONNECTION);
     }
 

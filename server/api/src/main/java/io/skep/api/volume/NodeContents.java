@@ -1,0 +1,145 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ParallelCalls;
+import io.skep.api.http.Call;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.data.DataPlace;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.engine.record.Volume;
+import io.skep.engine.volume.HostPath;
+import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.Volumes;
+import io.skep.engine.volume.shipped.TreeSummary;
+import io.skep.linux.FileNames;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.DataContent;
+import io.skep.wire.DataContents;
+import io.skep.wire.Node;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+
+/** Asks nodes whether volumes and host paths have data, and answers that request on a node. */
+final class NodeContents {
+    private static final String PATH = LocalVolumeEndpoints.PATH + "/contents";
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** A place on one node. */
+    record PlaceOnNode(String nodeId, DataPlace place) {}
+
+    private NodeContents() {}
+
+    /** Returns the answers that arrive in time. A place without one may have anything. */
+    static Map<PlaceOnNode, DataContent> ask(ClusterAccess cluster, ClusterState state, Set<PlaceOnNode> keys)
+            throws InterruptedException {
+        Map<String, DataContents.Builder> byNode = new HashMap<>();
+        keys.forEach(key -> byNode.computeIfAbsent(key.nodeId(), _ -> DataContents.newBuilder())
+                .addPlacesBuilder()
+                .setSource(key.place().source())
+                .setSubpath(key.place().subpath()));
+        List<Callable<Map<PlaceOnNode, DataContent>>> calls = new ArrayList<>();
+        byNode.forEach((nodeId, question) -> {
+            Node node = state.nodes().get(nodeId);
+            if (node != null
+                    && NodeVolumes.unreachable(node) == null
+                    && NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS) {
+                calls.add(() -> ask(cluster, node, question.build()));
+            }
+        });
+        Map<PlaceOnNode, DataContent> answers = new HashMap<>();
+        for (Optional<Map<PlaceOnNode, DataContent>> answer : ParallelCalls.run(calls, TIMEOUT)) {
+            answer.ifPresent(answers::putAll);
+        }
+        return answers;
+    }
+
+    private static Map<PlaceOnNode, DataContent> ask(ClusterAccess cluster, Node node, DataContents question)
+            throws IOException, InterruptedException {
+        Map<PlaceOnNode, DataContent> answers = new HashMap<>();
+        for (DataContent place : DataContents.parseFrom(
+                        NodeRequests.send(cluster, node, "POST", PATH, question.toByteString()))
+                .getPlacesList()) {
+            answers.put(new PlaceOnNode(node.getId(), new DataPlace(place.getSource(), place.getSubpath())), place);
+        }
+        return answers;
+    }
+
+    static void addToNode(Router router, EngineProvider engineProvider) {
+        router.add("POST", PATH, call -> answer(call, engineProvider.engine().volumes()));
+    }
+
+    private static Reply answer(Call call, Volumes volumes) throws IOException, InterruptedException {
+        DataContents question = DataContents.parseFrom(call.body());
+        // Reading many files would block the carrier of a virtual thread.
+        FutureTask<DataContents> work = new FutureTask<>(() -> answer(question, volumes));
+        Thread.ofPlatform().daemon().name("volume-contents").start(work);
+        try {
+            return new Reply.Buffered(200, "application/x-protobuf", work.get().toByteString(), Map.of());
+        } catch (ExecutionException e) {
+            throw new IOException("failed to read the volumes: " + e.getCause(), e);
+        } finally {
+            work.cancel(true);
+        }
+    }
+
+    private static DataContents answer(DataContents question, Volumes volumes) {
+        DataContents.Builder answer = DataContents.newBuilder();
+        for (DataContent place : question.getPlacesList()) {
+            TreeSummary summary = Thread.currentThread().isInterrupted() ? null : summary(place, volumes);
+            if (summary != null) {
+                answer.addPlaces(place.toBuilder()
+                        .setHasData(summary.hasData())
+                        .setFile(summary.file())
+                        .setFingerprint(summary.fingerprint()));
+            }
+        }
+        return answer.build();
+    }
+
+    private static @Nullable TreeSummary summary(DataContent place, Volumes volumes) {
+        try {
+            if (place.getSource().startsWith("/")) {
+                // A file server may not respond, or not be mounted.
+                return HostPath.of(place.getSource()).shared() ? null : summary(FileNames.path(place.getSource()), "");
+            }
+            Volume volume = volumes.find(place.getSource());
+            if (volume == null) {
+                return TreeSummary.MISSING;
+            }
+            return VolumeGeneration.appliesTo(volume)
+                    ? summary(Path.of(volume.getMountpoint()), place.getSubpath())
+                    : null;
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    private static TreeSummary summary(Path path, String subpath) throws IOException {
+        if (!Files.exists(path)) {
+            return TreeSummary.MISSING;
+        }
+        Path real = path.toRealPath();
+        List<String> names = new ArrayList<>(List.of(Objects.toString(real.getFileName(), ".")));
+        if (!subpath.isEmpty()) {
+            names.addAll(List.of(subpath.split("/", -1)));
+        }
+        return TreeSummary.of(Objects.requireNonNullElse(real.getParent(), real), names);
+    }
+}

@@ -83,8 +83,7 @@ public final class VolumeAdoption {
         Set<String> candidates = inUse.isEmpty() ? holders : inUse;
         if (inUse.isEmpty()
                 && remembered.size() == 1
-                && (holders.isEmpty() || holders.containsAll(remembered.keySet()))) {
-            // A node that was removed counts only if no other has a copy: it may have joined again under a new ID.
+                && (holders.containsAll(remembered.keySet()) || !mayHaveRejoined(state, holders))) {
             candidates = remembered.keySet();
         }
         String owner = candidates.size() == 1 ? candidates.iterator().next() : "";
@@ -100,6 +99,18 @@ public final class VolumeAdoption {
             }
         }
         claim(transaction, transaction.put(Kind.VOLUME, volume.build()), tasks, _ -> true);
+    }
+
+    /**
+     * Returns whether one of these nodes may be the removed node that last had the data, under a new ID. A node that
+     * was a member at that time has an older copy.
+     */
+    private boolean mayHaveRejoined(ClusterState state, Set<String> nodeIds) {
+        Instant used = ProtoTimes.instant(
+                DataRecords.latestCopies(state, name).getLast().getSince());
+        return state.nodes().values().stream()
+                .anyMatch(node -> nodeIds.contains(node.getId())
+                        && ProtoTimes.instant(node.getMeta().getCreatedAt()).isAfter(used));
     }
 
     /**

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -21,6 +22,7 @@ import io.skep.wire.TaskState;
 import io.skep.wire.VolumeSurvey;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -139,6 +141,21 @@ final class DataPlacementTest {
 
         assertThat(stack.release(VOLUME)).isNull();
         assertThat(stack.nodes(DB)).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, b", "rejoined, rejoined"})
+    void onlyANodeThatJoinedLaterStandsInForARemovedOne(String holder, String owner) {
+        leaveOnB(VOLUME);
+        cluster.change(transaction -> {
+            transaction.remove(Kind.NODE, "b");
+            transaction.put(Kind.NODE, ControlFixtures.node("rejoined").build());
+        });
+        VolumeSurvey.Builder survey = emptyManager();
+        survey.addCopiesBuilder().setName(VOLUME).setNodeId(holder);
+        stack.deploy(bySkep(spec(DB, 1, VOLUME)), survey);
+        assertThat(Objects.requireNonNull(cluster.state().volumes().get(VOLUME)).getNodeId())
+                .isEqualTo(owner);
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.invariants.CommittedChange;
+import io.skep.simulation.invariants.DataIdentityRules;
 import io.skep.simulation.invariants.Invariants;
 import io.skep.simulation.invariants.LivenessRules;
 import io.skep.simulation.invariants.VolumeRecordRules;
@@ -25,7 +26,6 @@ import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ReportSessions;
-import io.skep.wire.VolumeSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -58,6 +58,7 @@ final class StackDataCluster {
     private final SimulatedIds ids;
     private final VolumeRules data;
     private final VolumeRecordRules records;
+    private final DataIdentityRules identity;
     private final LivenessRules liveness;
     private final List<StackDataHost> hosts;
     private final Map<String, Outage> outages = new TreeMap<>();
@@ -65,20 +66,20 @@ final class StackDataCluster {
     private ClusterState state;
     private ControlLoop leader;
 
-    StackDataCluster(ViolationRecorder verdict, Trace trace, Random random, VolumeSettings.Policy policy) {
+    StackDataCluster(ViolationRecorder verdict, Trace trace, Random random) {
         this.trace = trace;
         this.random = random;
         this.ids = new SimulatedIds(random);
         this.data = new VolumeRules(verdict, volumes);
         this.records = new VolumeRecordRules(verdict);
+        this.identity = new DataIdentityRules(verdict, volumes);
         this.liveness = new LivenessRules(verdict);
         this.hosts = Stream.concat(Stream.of(MANAGER), WORKERS.stream())
-                .map(id -> new StackDataHost(id, volumes, data, random))
+                .map(id -> new StackDataHost(id, volumes, data, identity, random))
                 .toList();
         Cluster.Builder cluster = Cluster.newBuilder().setId("cluster").setFeatureLevel(FeatureLevel.CURRENT);
         cluster.getSpecBuilder().getOrchestrationBuilder().setTaskHistoryRetentionLimit(1 + random.nextInt(3));
         cluster.getSpecBuilder().getDispatcherBuilder().setHeartbeatPeriod(ProtoTimes.toProto(HEARTBEAT_PERIOD));
-        cluster.getVolumesBuilder().setPolicy(policy);
         cluster.getBackupsBuilder().getSettingsBuilder().setDowntimeLimitSeconds(20);
         cluster.getNodePolicyBuilder().setRemoveDownAfter(ProtoTimes.toProto(REMOVE_DOWN_AFTER));
         Transaction transaction = new Transaction(ClusterState.empty(), now);
@@ -140,6 +141,10 @@ final class StackDataCluster {
                 nodeId,
                 new Outage(random.nextBoolean() ? now.plusSeconds(random.nextInt(5)) : Instant.MAX, now.plus(length)));
         hosts.stream().filter(host -> power && host.id.equals(nodeId)).forEach(StackDataHost::losePower);
+    }
+
+    boolean isReachable(String nodeId) {
+        return !outages.containsKey(nodeId);
     }
 
     void endOutages() {
@@ -207,6 +212,7 @@ final class StackDataCluster {
             trace.log("data", "", () -> now + " " + Invariants.describe(commit));
             CommittedChange change = CommittedChange.of(commit, now, 0);
             data.committed(change, accepted);
+            identity.committed(change, accepted);
             records.check(change, accepted);
         }
         liveness.check(before, state, now, sessions);

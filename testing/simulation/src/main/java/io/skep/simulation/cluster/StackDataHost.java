@@ -6,6 +6,7 @@ import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerTransport;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.simulation.environment.SimulatedVolumes;
+import io.skep.simulation.invariants.DataIdentityRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.simulation.invariants.VolumePredicates;
 import io.skep.simulation.invariants.VolumeRules;
@@ -36,6 +37,7 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
 
     private final SimulatedVolumes volumes;
     private final VolumeRules containers;
+    private final DataIdentityRules identity;
     private final Random random;
     private final VolumeOperator operator;
     private final Map<String, TaskState> statuses = new TreeMap<>();
@@ -43,10 +45,12 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
     private final List<Runnable> steps = new ArrayList<>();
     private boolean faulty;
 
-    StackDataHost(String id, SimulatedVolumes volumes, VolumeRules containers, Random random) {
+    StackDataHost(
+            String id, SimulatedVolumes volumes, VolumeRules containers, DataIdentityRules identity, Random random) {
         this.id = id;
         this.volumes = volumes;
         this.containers = containers;
+        this.identity = identity;
         this.random = random;
         this.operator = new SimulatedVolumeOperator(volumes, containers, this, random);
     }
@@ -204,6 +208,7 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
             copy.generation = claim.getGeneration();
         }
         containers.onContainerStart(task);
+        identity.onContainerStart(task);
         return TaskState.RUNNING;
     }
 

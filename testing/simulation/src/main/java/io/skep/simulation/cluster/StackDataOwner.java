@@ -1,6 +1,9 @@
 package io.skep.simulation.cluster;
 
+import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.volume.DataRecords;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.simulation.workload.VolumeWorkload;
@@ -8,6 +11,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
+import io.skep.wire.DataUse;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -16,6 +20,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeSurvey;
 import java.util.List;
 import java.util.Random;
 
@@ -30,6 +35,7 @@ final class StackDataOwner {
     private final Random random;
     private int version;
     private boolean hasSecondVolume;
+    private boolean keepsVolumes;
 
     StackDataOwner(StackDataCluster cluster, Random random) {
         this.cluster = cluster;
@@ -87,8 +93,46 @@ final class StackDataOwner {
         cluster.submit(command);
     }
 
+    /** Returns a command with what the API learns from the nodes that it reaches. */
     private Command.Builder surveyed() {
-        return Command.newBuilder().setVolumeSurvey(VolumeWorkload.survey(cluster.state(), cluster.volumes));
+        Command.Builder command = Command.newBuilder();
+        VolumeSurvey.Builder survey = command.getVolumeSurveyBuilder();
+        ClusterState state = cluster.state();
+        for (Node node : SpecGenerator.sorted(state, Kind.NODE)) {
+            if (!cluster.isReachable(node.getId())) {
+                continue;
+            }
+            survey.addNodeIds(node.getId());
+            for (String name : volumeNames()) {
+                boolean exists = cluster.volumes.find(node.getId(), name) != null;
+                if (exists && state.volumes().get(name) == null) {
+                    survey.addCopiesBuilder().setName(name).setNodeId(node.getId());
+                }
+                survey.addRememberedBuilder()
+                        .setPath(name)
+                        .setNodeId(node.getId())
+                        .setExists(exists);
+            }
+        }
+        return command;
+    }
+
+    private List<String> volumeNames() {
+        return hasSecondVolume ? List.of(VOLUME, STACK + "_files") : List.of(VOLUME);
+    }
+
+    /** From now on, deploys as {@code skep stack deploy} does, whose label pins the volumes. */
+    void switchToSkep() {
+        keepsVolumes = true;
+    }
+
+    /** Chooses to start without the data that a task waits for. */
+    void release() {
+        for (String name : volumeNames()) {
+            Command.Builder command = Command.newBuilder();
+            command.getUpdateVolumeBuilder().setName(name).getReleaseBuilder();
+            cluster.submit(command);
+        }
     }
 
     private ServiceSpec nextSpec(boolean broken) {
@@ -97,7 +141,10 @@ final class StackDataOwner {
         spec.getTaskBuilder()
                 .getContainerBuilder()
                 .setImage("app:" + version++ + (broken ? SafeUpdateSimulation.BROKEN : ""));
-        for (String name : hasSecondVolume ? List.of(VOLUME, STACK + "_files") : List.of(VOLUME)) {
+        if (keepsVolumes) {
+            spec.getAnnotationsBuilder().putLabels(SkepLabel.VOLUMES.key(), MountLabels.KEEP);
+        }
+        for (String name : volumeNames()) {
             spec.getTaskBuilder()
                     .getContainerBuilder()
                     .addMountsBuilder()
@@ -132,10 +179,15 @@ final class StackDataOwner {
     /** Returns the ID of the node with the service's data, or the empty string. */
     String databaseNode() {
         VolumeRecord volume = cluster.state().volumes().get(VOLUME);
-        return volume == null ? "" : volume.getNodeId();
+        return volume != null
+                ? volume.getNodeId()
+                : DataRecords.latestCopies(cluster.state(), VOLUME).stream()
+                        .map(DataUse::getNodeId)
+                        .findFirst()
+                        .orElse("");
     }
 
-    private void drain() {
+    void drain() {
         Node node = cluster.state().nodes().get(databaseNode());
         if (node != null) {
             setAvailability(node, Availability.DRAIN);
@@ -151,7 +203,10 @@ final class StackDataOwner {
         cluster.submit(command);
     }
 
-    /** Undoes what would block later commands: drains, a waiting update, copies that never expire, and a removal. */
+    /**
+     * Undoes what would block later commands: drains, a waiting update, lost or ambiguous data, copies that never
+     * expire, and a removal.
+     */
     void tidyUp() {
         ClusterState state = cluster.state();
         SpecGenerator.sorted(state, Kind.NODE).stream()
@@ -163,7 +218,14 @@ final class StackDataOwner {
                             .setStack(STACK)
                             .setCancel(ChangeStackUpdate.Cancel.getDefaultInstance())));
         }
+        if (!databaseNode().isEmpty() && state.nodes().get(databaseNode()) == null) {
+            release();
+        }
         for (VolumeRecord volume : SpecGenerator.sorted(state, Kind.VOLUME)) {
+            if (volume.getAmbiguous() && volume.getNodeId().isEmpty()) {
+                onVolume(Action.Kind.ADOPT_VOLUME);
+                continue;
+            }
             for (StaleCopy copy : volume.getStaleCopiesList()) {
                 Command.Builder command = Command.newBuilder();
                 command.getUpdateVolumeBuilder()

@@ -15,16 +15,18 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
-import io.skep.wire.VolumeSettings.Policy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the volumes of one stack through what a whole simulated cluster is too slow for: moves that overlap restores
- * and safe updates, and an owner that is down for up to months. Leaders change and stall throughout, and workers fail.
+ * Takes the volumes of one stack through what a whole simulated cluster is too slow for: a removal and a new deployment
+ * while its unpinned data is away, moves that overlap restores and safe updates, and an owner that is down for up to
+ * months. Leaders change and stall throughout, and workers fail.
  *
  * <p>It has its own state, clock and random source, and does not affect the rest of a run.
  */
@@ -44,7 +46,7 @@ final class StackDataSimulation {
     StackDataSimulation(ViolationRecorder verdict, Trace trace, Random random) {
         this.verdict = verdict;
         this.random = random;
-        this.cluster = new StackDataCluster(verdict, trace, random, Policy.PINNED);
+        this.cluster = new StackDataCluster(verdict, trace, random);
         this.owner = new StackDataOwner(cluster, random);
     }
 
@@ -54,6 +56,10 @@ final class StackDataSimulation {
         LogCapture.setSink(null);
         try {
             owner.deploy();
+            recover();
+            redeploy(false);
+            recover();
+            redeploy(true);
             recover();
             int outageAt = random.nextInt(OVERLAPS);
             for (int i = 0; i < OVERLAPS; i++) {
@@ -68,6 +74,42 @@ final class StackDataSimulation {
             // The verdict has it.
         } finally {
             LogCapture.setSink(sink);
+        }
+    }
+
+    /** Removes the stack and deploys it again, in any order with the loss or drain of the node that has its data. */
+    private void redeploy(boolean withPin) {
+        String node = owner.databaseNode();
+        boolean forLong = random.nextInt(8) == 0;
+        Runnable loss = forLong || random.nextInt(5) > 0
+                ? () -> cluster.lose(node, forLong ? FOREVER : Duration.ofSeconds(10 + random.nextInt(50)))
+                : owner::drain;
+        List<Runnable> events = new ArrayList<>(List.of(loss, owner::remove));
+        if (random.nextBoolean()) {
+            events.add(random.nextBoolean() ? owner::deploy : cluster::endOutages);
+        }
+        Collections.shuffle(events, random);
+        for (Runnable event : events) {
+            event.run();
+            turns(random.nextInt(6));
+        }
+        if (forLong) {
+            passLongTime(() -> {});
+        }
+        if (withPin) {
+            owner.switchToSkep();
+        }
+        owner.deploy();
+        turns(4);
+        if (random.nextInt(4) == 0) {
+            owner.release();
+            turns(4);
+        }
+    }
+
+    private void turns(int count) {
+        for (int turn = 0; turn < count; turn++) {
+            turn(Duration.ofSeconds(2));
         }
     }
 
@@ -99,9 +141,11 @@ final class StackDataSimulation {
         }
         String lost = owner.databaseNode();
         cluster.lose(random.nextInt(4) > 0 ? lost : SpecGenerator.pickOne(StackDataCluster.WORKERS, random), FOREVER);
-        for (int turn = 0; turn < 10; turn++) {
-            turn(Duration.ofSeconds(2));
-        }
+        passLongTime(owner::doAnything);
+    }
+
+    private void passLongTime(Runnable meanwhile) {
+        turns(10);
         // The node policy counts only the time in which one leader watches without a gap.
         for (long turn = StackDataCluster.REMOVE_DOWN_AFTER.dividedBy(TURN_MAX) + 6; turn > 0; turn--) {
             cluster.turn(TURN_MAX, true);
@@ -110,7 +154,7 @@ final class StackDataSimulation {
         Duration end = Duration.ofDays(1L << random.nextInt(8));
         for (Duration length = TURN_MAX; length.compareTo(end) < 0; length = length.multipliedBy(2)) {
             if (random.nextInt(8) == 0) {
-                owner.doAnything();
+                meanwhile.run();
             }
             turn(length);
         }

@@ -102,6 +102,12 @@ public final class VolumeRecordRules {
         if (after.getKind() != VolumeRecord.Kind.PINNED || !commands.isEmpty()) {
             return;
         }
+        require(
+                before.getNodeId().equals(after.getNodeId())
+                        || before.getData() == VolumeRecord.Data.NEW
+                        || before.hasHold(),
+                after,
+                "left its owner without a command, a move or a restore");
         Stream<String> others = before.getStaleCopiesList().stream()
                 .filter(copy -> !copy.getDeleting())
                 .map(StaleCopy::getNodeId);

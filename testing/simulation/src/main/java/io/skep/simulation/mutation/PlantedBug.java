@@ -151,7 +151,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "plus(NODE_WAIT_MAX), now) && state.getAttempt() == 0"),
             new PlantedBug(
                     "a volume gets a new owner once the tasks of its former one are orphaned",
-                    "current data",
+                    "volume records",
                     "control/NodeLiveness",
                     "transaction.put(Kind.TASK, orphaned(task, now, \"the task's node was down for too long\"));",
                     "transaction.put(Kind.TASK, orphaned(task, now, \"\")); for (var volume : transaction.state().volumes().values()) { if (volume.getNodeId().equals(nodeId)) { transaction.put(Kind.VOLUME, io.skep.control.volume.VolumeRecords.released(transaction.state(), volume, now)); } }"),
@@ -208,6 +208,24 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "failure detection",
                     "control/NodeLiveness",
                     "restartGracePeriods(now);",
+                    ""),
+            new PlantedBug(
+                    "a stack that is deployed again does not wait for the node with its data",
+                    "data identity",
+                    "control/DataPlacement",
+                    "return location.resumed() || location.copies()",
+                    "return location.copies()"),
+            new PlantedBug(
+                    "the memory of a stack's data ends with its service",
+                    "data identity",
+                    "control/DataLedger",
+                    "return use.toBuilder().clearServiceId().build();",
+                    "return inState(use, DataUse.State.RELEASED);"),
+            new PlantedBug(
+                    "a new pin ignores the data on a node that cannot be asked",
+                    "data identity",
+                    "control/VolumeAdoption",
+                    "!surveyed.contains(use.getNodeId()) ||",
                     ""),
             new PlantedBug(
                     "an old version is removed although a rollback needs it",

@@ -137,8 +137,7 @@ public final class VolumeWorkload {
         }
     }
 
-    /** Returns what the API learns from the nodes that are ready. */
-    public static VolumeSurvey.Builder survey(ClusterState state, SimulatedVolumes volumes) {
+    private static VolumeSurvey.Builder survey(ClusterState state, SimulatedVolumes volumes) {
         VolumeSurvey.Builder survey = VolumeSurvey.newBuilder();
         for (Node node : SpecGenerator.sorted(state, Kind.NODE)) {
             if (node.getStatus().getState() == NodeStatus.State.READY) {

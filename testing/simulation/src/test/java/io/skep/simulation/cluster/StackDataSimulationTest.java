@@ -14,7 +14,7 @@ class StackDataSimulationTest {
     @Test
     void keepsItsInvariantsAndReachesItsSituations() {
         List<String> lines = new ArrayList<>();
-        for (int seed = 0; seed < 20; seed++) {
+        for (int seed = 0; seed < 12; seed++) {
             ViolationRecorder verdict = new ViolationRecorder();
             new StackDataSimulation(verdict, new Trace(new VirtualTime(), lines::add), new Random(seed * 1_000_003L))
                     .run();

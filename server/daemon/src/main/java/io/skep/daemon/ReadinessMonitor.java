@@ -47,7 +47,7 @@ final class ReadinessMonitor {
                         dataRoot.resolve("containerd"),
                         engine.settings().execRoot()),
                 tasks::failures);
-        OverlayCheck overlays = new OverlayCheck(engine);
+        OverlayMountCheck overlays = new OverlayMountCheck(engine);
         this.disk = new ReadinessProbe(
                 () -> writes.check().or(overlays::check),
                 DiskWriteCheck.condition(dataRoot, "the disk is not responding"),

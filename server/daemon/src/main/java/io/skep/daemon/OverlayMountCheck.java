@@ -13,14 +13,14 @@ import org.slf4j.LoggerFactory;
  * Checks once that the directory of Skep's own containerd can hold overlays, which containerd assumes. Confined to one
  * thread at a time.
  */
-final class OverlayCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(OverlayCheck.class);
+final class OverlayMountCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(OverlayMountCheck.class);
 
     private final Engine engine;
     private boolean done;
     private Optional<NodeCondition> problem = Optional.empty();
 
-    OverlayCheck(Engine engine) {
+    OverlayMountCheck(Engine engine) {
         this.engine = engine;
         this.done = !engine.settings().containerd().isEmpty();
     }

@@ -182,6 +182,9 @@ declare namespace Api {
     Name: string;
     Kind: 'pinned' | 'shared' | 'local';
     Services: string[];
+    Mounts?: { Service: string; Target: string; InUse: boolean }[];
+    ProjectPath?: string;
+    HostPath?: string;
     Copies: { Node: string; NodeID: string; Status: string; Size?: number; ExpiresAt?: string }[];
     Node?: string;
     NodeID?: string;

@@ -7,6 +7,7 @@ import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backup.ManagerBackupCluster;
+import io.skep.api.volume.DataCheckRunner;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupScheduler;
 import io.skep.common.EngineException;
@@ -245,6 +246,7 @@ final class Daemon {
                 cluster -> new ManagerBackupCluster(node, cluster, engine));
         host.add(new NotificationRunner(new NotificationSender(new HostCertificates(System.getenv())), nodeId, clock));
         host.add(new CertificateRunner());
+        host.add(new DataCheckRunner());
         host.add(new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));
         host.add(new FollowRunner(configuration.dataRoot(), configuration.execRoot(), server::listenAs));
         schedule(RunnerHost.PERIOD, () -> host.check(node.cluster()));

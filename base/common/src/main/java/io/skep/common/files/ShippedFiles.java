@@ -40,7 +40,7 @@ public final class ShippedFiles {
             return "";
         }
         String fileName = volume.substring(prefix.length(), end);
-        return Stream.of(fileName, "./" + fileName, "../" + fileName)
+        return Stream.of(labels.getOrDefault(SkepLabel.FILES_PATH.key(), fileName), "./" + fileName, "../" + fileName)
                 .filter(path -> volume.endsWith(nameSuffix(path)))
                 .findFirst()
                 .orElse("");

@@ -226,6 +226,14 @@ public enum SkepLabel {
             OPERATOR,
             "a digest",
             "the tree that fills a writable volume while it is empty"),
+    FILES_PATH(
+            "io.skep.files.path",
+            List.of(LabelTarget.VOLUME),
+            SKEP,
+            0,
+            OPERATOR,
+            "a path in the project",
+            "what `skep volume ls` shows for a volume whose name does not tell it"),
     FILES_OVERWRITE(
             "io.skep.files.overwrite",
             List.of(LabelTarget.VOLUME),

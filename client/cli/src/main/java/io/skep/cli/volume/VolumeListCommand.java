@@ -110,7 +110,7 @@ final class VolumeListCommand implements Callable<Integer> {
                 .map(mount -> JsonFields.text(mount, "Target"))
                 .distinct()
                 .collect(Collectors.joining(","));
-        String path = Stream.of(JsonFields.text(volume, "ProjectPath"), JsonFields.text(volume, "HostPath"), targets)
+        String path = Stream.of(volume.text("ProjectPath"), volume.text("HostPath"), targets)
                 .filter(part -> !part.isEmpty())
                 .collect(Collectors.joining(":"));
         return path.isEmpty() ? NONE : path;

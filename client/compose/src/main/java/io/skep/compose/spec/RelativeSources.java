@@ -1,12 +1,9 @@
 package io.skep.compose.spec;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.skep.common.Digests;
+import io.skep.common.files.ShippedFiles;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectPaths;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 
 /** The sources of relative bind mounts, which are normalized and start with {@code .} or {@code ..}. */
@@ -25,9 +22,9 @@ final class RelativeSources {
      * names.
      */
     static String objectName(String stack, String path) {
-        String hash = HexFormat.of().formatHex(Digests.sha256().digest(path.getBytes(UTF_8)), 0, 4);
+        String suffix = ShippedFiles.nameSuffix(path);
         String name = stack + "_" + fileName(path).replaceAll("[^A-Za-z0-9_.-]", "-");
-        return name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - hash.length() - 1)) + "-" + hash;
+        return name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - suffix.length())) + suffix;
     }
 
     static String fileName(String path) {

@@ -4,6 +4,7 @@ import static io.skep.compose.spec.RelativeSources.below;
 import static io.skep.compose.spec.RelativeSources.withParents;
 
 import io.skep.common.JsonView;
+import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
@@ -41,6 +42,7 @@ final class ShippedMounts {
     private final Set<String> deployedConfigs;
     private final Set<String> plainVolumes = new HashSet<>();
     private final Set<String> shippedVolumes = new HashSet<>();
+    private final Set<String> deployedWithoutPath;
     private final NavigableSet<String> roots = new TreeSet<>();
     private final Map<String, ComposeNode> rootOrigins = new HashMap<>();
     private final Map<String, Shipment> shipments = new LinkedHashMap<>();
@@ -59,6 +61,12 @@ final class ShippedMounts {
                                 ? plainVolumes
                                 : shippedVolumes)
                         .add(mount.text("Source")));
+        deployedWithoutPath = scope.deployed()
+                .mounts()
+                .filter(mount -> mount.text("VolumeOptions", "Labels", SkepLabel.FILES_PATH.key())
+                        .isEmpty())
+                .map(mount -> mount.text("Source"))
+                .collect(Collectors.toSet());
         Map<String, ComposeNode> written = new LinkedHashMap<>();
         Set<String> sources = new HashSet<>();
         scope.project().services().forEach((key, service) -> {
@@ -239,6 +247,11 @@ final class ShippedMounts {
         labels.put(SkepLabel.FILES.key(), shipment.key());
         if (shipment.kind() != Kind.PER_TASK) {
             labels.put(SkepLabel.VOLUME.key(), shipment.kind() == Kind.WRITABLE ? "pinned" : "ephemeral");
+            // Adding the label to a deployed volume would restart its tasks.
+            if (ShippedFiles.projectPath(shipment.volume(), labels).isEmpty()
+                    && !deployedWithoutPath.contains(shipment.volume())) {
+                labels.put(SkepLabel.FILES_PATH.key(), shipment.path());
+            }
         }
         SpecFields spec = new SpecFields()
                 .put("Type", "volume")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.JsonView;
+import io.skep.common.files.ShippedFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeNode;
@@ -52,6 +53,19 @@ class ShippedMountsTest {
             """)
     void newStack(String services, String expected) throws IOException {
         assertThat(describe(convert(services, SHIP, DeployedStack.NONE))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"./data, false", "., false", "../up, false", "./var/db, true", "./my data, true"})
+    void aVolumeTellsItsPathByItsNameOrElseByALabel(String path, boolean labelled) throws IOException {
+        JsonView mount = spec(convert("a: {volumes: ['" + path + ":/d']}", SHIP, DeployedStack.NONE), "app_a")
+                .list("TaskTemplate", "ContainerSpec", "Mounts")
+                .getFirst();
+        Map<String, String> labels = mount.texts("VolumeOptions", "Labels");
+
+        assertThat(ShippedFiles.projectPath(mount.text("Source"), labels)).isEqualTo(path);
+        assertThat(labels.containsKey("io.skep.files.path")).isEqualTo(labelled);
+        assertThat(ShippedFiles.projectPath("app_data-00000000", labels)).isEmpty();
     }
 
     @ParameterizedTest

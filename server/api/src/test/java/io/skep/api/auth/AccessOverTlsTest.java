@@ -33,6 +33,7 @@ import io.skep.wire.CreateConfigRequest;
 import io.skep.wire.CreateNetworkRequest;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.DataRecord;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.Node;
 import io.skep.wire.Placement;
@@ -401,6 +402,19 @@ class AccessOverTlsTest {
                 .isEqualTo(400);
 
         assertThatLeavingTheBackupsIsReported();
+        assertThatAHostPathShowsOnlyTheCallersStacks();
+    }
+
+    private void assertThatAHostPathShowsOnlyTheCallersStacks() throws Exception {
+        DataRecord.Builder data = DataRecord.newBuilder().setSource("/srv/both");
+        List.of("shop", "bank")
+                .forEach(stack -> data.addUsesBuilder().setStack(stack).setService(stack + "_old"));
+        cluster.submit(change -> change.put(Kind.DATA, data.build()));
+
+        for (String route : List.of("GET /skep/data", "GET /skep/status")) {
+            assertThat(request("vera", route, "").body()).contains("shop_old").doesNotContain("bank");
+            assertThat(request("root", route, "").body()).contains("bank_old");
+        }
     }
 
     private void assertThatLeavingTheBackupsIsReported() throws Exception {

@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +47,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
-    private static final String DIGEST = "sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba";
 
     /** The object kinds of release 0.3.0. */
     private static final List<Content<?>> CONTENTS = List.of(
@@ -94,7 +92,7 @@ class StoredDataTest {
                             task.getStatus().getState())),
             new Content<>(
                     Kind.REGISTRY_IMAGE,
-                    "NAME:1 " + DIGEST + " 10998",
+                    "NAME:1 DIGEST 10998",
                     image -> List.of(image.getId(), image.getDigest(), image.getTotalSize())),
             new Content<>(
                     Kind.VOLUME,
@@ -133,7 +131,7 @@ class StoredDataTest {
                             update.getProtectsData())),
             new Content<>(
                     Kind.IMAGE_WATCH,
-                    "notify localhost:5000/NAME " + DIGEST,
+                    "notify localhost:5000/NAME DIGEST",
                     watch -> List.of(watch.getScope(), watch.getCheck().getCurrentDigest())),
             new Content<>(
                     Kind.FOLLOWED_STACK,
@@ -144,6 +142,21 @@ class StoredDataTest {
                                     .map(GitDeployment::getSubject)
                                     .toList())));
 
+    /** The object kinds that format 6 has added. */
+    private static final List<Content<?>> FORMAT_6_CONTENTS = List.of(new Content<>(
+            Kind.DATA,
+            "NAME_gone [NAME_gone /data stored1 CURRENT]",
+            data -> List.of(
+                    data.getSource(),
+                    data.getUsesList().stream()
+                            .map(use -> String.join(
+                                    " ",
+                                    use.getService(),
+                                    use.getTarget(),
+                                    use.getNodeName(),
+                                    use.getState().name()))
+                            .toList())));
+
     @ParameterizedTest
     @CsvSource({
         "format-1, 1, 4",
@@ -151,7 +164,8 @@ class StoredDataTest {
         "format-3, 3, 4",
         "format-4, 4, 6",
         "format-5-early, 5, 7",
-        "format-5, 5, 9"
+        "format-5, 5, 9",
+        "format-6, 6, 9"
     })
     void readsDataOfEveryStoredFormat(String fixture, int format, int containers) throws Exception {
         // The stored data contains this host name prefix and subnet.
@@ -186,9 +200,18 @@ class StoredDataTest {
      * Reads the Raft files without a daemon, which would remove expired invitations and updates and renew certificates.
      * The fixture has objects named "first" in its snapshot, and objects named "second" in the log after it.
      */
-    @Test
-    void readsEveryObjectKindFromSnapshotAndLog(@TempDir Path root) throws Exception {
-        extract("format-5", "./swarm", root);
+    @ParameterizedTest
+    @CsvSource({
+        "5, 15, sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba",
+        "6, 16, sha256:882c039fda7c3047e990de18925121fced74b3c8f477d9e66a5aca00603354c8"
+    })
+    void readsEveryObjectKindFromSnapshotAndLog(int format, int kinds, String digest, @TempDir Path root)
+            throws Exception {
+        extract("format-" + format, "./swarm", root);
+        List<Content<?>> contents = new ArrayList<>(CONTENTS);
+        if (format >= 6) {
+            contents.addAll(FORMAT_6_CONTENTS);
+        }
         Store store = new Store();
         List<Commit> commits = new ArrayList<>();
         store.watch(commits::add);
@@ -197,9 +220,9 @@ class StoredDataTest {
         assertThat(commits.getFirst().reset()).as("starts from a snapshot").isTrue();
         List<Event<?>> log =
                 commits.stream().flatMap(commit -> commit.events().stream()).toList();
-        assertThat(CONTENTS).extracting(Content::kind).doesNotHaveDuplicates().hasSize(15);
-        for (Content<?> content : CONTENTS) {
-            content.assertStored(commits.getFirst().after(), log, store.state());
+        assertThat(contents).extracting(Content::kind).doesNotHaveDuplicates().hasSize(kinds);
+        for (Content<?> content : contents) {
+            content.assertStored(commits.getFirst().after(), log, store.state(), digest);
         }
     }
 
@@ -234,14 +257,14 @@ class StoredDataTest {
     /**
      * What {@code make} has written of one kind.
      *
-     * @param expected the text of those fields, with NAME for "first" or "second"
+     * @param expected the text of those fields, with NAME for "first" or "second" and DIGEST for the image's
      */
     private record Content<T extends Message>(Kind<T> kind, String expected, Function<T, List<?>> fields) {
-        void assertStored(ClusterState snapshot, List<Event<?>> log, ClusterState last) {
-            String second = expected.replace("NAME", "second");
+        void assertStored(ClusterState snapshot, List<Event<?>> log, ClusterState last, String digest) {
+            String second = expected.replace("NAME", "second").replace("DIGEST", digest);
             assertThat(snapshot.table(kind).values().stream().map(this::text))
                     .as("%s in the snapshot", kind)
-                    .contains(expected.replace("NAME", "first"));
+                    .contains(expected.replace("NAME", "first").replace("DIGEST", digest));
             assertThat(log.stream()
                             .map(event -> event.as(kind))
                             .filter(Objects::nonNull)

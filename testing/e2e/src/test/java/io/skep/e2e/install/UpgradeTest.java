@@ -56,6 +56,7 @@ class UpgradeTest {
         swarm.awaitRunning(first, "store", 1);
         first.docker("exec", "store.1", "sh", "-c", "echo row >/data/rows").expect();
         List<String> containers = containers("store");
+        deployByDocker(first, "notes");
 
         try (HttpLoad load = new HttpLoad(lab.hosts())) {
             upgrade(second);
@@ -63,6 +64,9 @@ class UpgradeTest {
             upgrade(first);
             deployProject(first).expect();
             swarm.awaitLogs(third, "app_job", "shipped");
+            deployByDocker(first, "wiki");
+            assertThat(second.skep("volume", "rename", "data", "other").expectFailure())
+                    .contains("needs feature level 6", "upgrade Skep on upgr3 (level 5)");
             upgrade(third);
             load.stopAndJoin();
             assertThat(load.failures).isEmpty();
@@ -75,6 +79,43 @@ class UpgradeTest {
         assertThat(third.skep("volume", "ls").expect()).containsPattern("data +pinned +upgr[123] +current");
         assertThat(third.docker("secret", "ls", "--format", "{{.Name}}").lines())
                 .containsExactly("secret-a");
+        theFirstRemovalRecordsTheDataOfAllStacks(first);
+    }
+
+    private void deployByDocker(LabHost manager, String stack) throws IOException {
+        Path file = Files.writeString(lab.state().resolve(stack + ".yaml"), """
+                version: "3.8"
+                services:
+                  app: {image: "bb:1", command: sleep 3600, stop_grace_period: 100ms, volumes: ["%s:/data"]}
+                """.formatted(
+                        Files.createDirectory(lab.state().resolve(stack))));
+        manager.docker("stack", "deploy", "--detach", "--resolve-image=never", "-c", file.toString(), stack)
+                .expect();
+        swarm.awaitRunning(manager, stack + "_app", 1);
+    }
+
+    private void theFirstRemovalRecordsTheDataOfAllStacks(LabHost manager) {
+        awaitCurrentLevel(manager);
+        assertThat(levelInUse(manager)).as("a downgrade is still possible").isEqualTo("5\n");
+        assertThat(get(manager, "/skep/data")).contains("notes_app", "wiki_app");
+
+        manager.docker("service", "rm", "notes_app").expect();
+        Await.untilEquals("the level in use is stored", LabSwarm.SOON, "6\n", () -> levelInUse(manager));
+        assertThat(get(manager, "/skep/data")).contains("notes_app", "wiki_app");
+        assertThat(manager.skep("status").out()).contains("which was /data of notes_app");
+    }
+
+    private static String levelInUse(LabHost manager) {
+        return Shell.run("cat", manager.directory() + "/data/swarm/raft/feature-level")
+                .out();
+    }
+
+    private static void awaitCurrentLevel(LabHost manager) {
+        Await.untilEquals(
+                "the managers know each other's feature level",
+                LabSwarm.SOON,
+                "{\"Level\":" + FeatureLevel.CURRENT + "}",
+                () -> get(manager, "/skep/features"));
     }
 
     private List<String> containers(String service) {
@@ -128,11 +169,7 @@ class UpgradeTest {
         // No feature of the new level is in use yet.
         replace(third, released);
         replace(third, EngineKind.skepd());
-        Await.untilEquals(
-                "the managers know the third one's feature level",
-                LabSwarm.SOON,
-                "{\"Level\":" + FeatureLevel.CURRENT + "}",
-                () -> features(first));
+        awaitCurrentLevel(first);
 
         first.skep(NEW_GRANT).expect();
         first.skep(PIN_VOLUMES).expect();
@@ -236,12 +273,9 @@ class UpgradeTest {
         lab.hosts().forEach(host -> HttpLoad.awaitServers(host, 3));
     }
 
-    private static String features(LabHost manager) {
+    private static String get(LabHost manager, String path) {
         try {
-            return manager.api()
-                    .send("GET", "/skep/features", "", LabSwarm.SOON)
-                    .body()
-                    .strip();
+            return manager.api().send("GET", path, "", LabSwarm.SOON).body().strip();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -324,11 +358,7 @@ class UpgradeTest {
 
     private void downgradesAreRefused(LabHost host, String released) throws IOException {
         Path level = host.directory().resolve("data/swarm/raft/feature-level");
-        Await.untilEquals(
-                "the level in use is stored",
-                LabSwarm.SOON,
-                "5\n",
-                () -> Shell.run("cat", level.toString()).out());
+        Await.untilEquals("the level in use is stored", LabSwarm.SOON, "5\n", () -> levelInUse(host));
         host.stop();
         Files.writeString(level, "99\n");
         assertThat(host.exec(EngineKind.skepd(), "--data-root", host.directory() + "/data")

@@ -60,6 +60,19 @@ export function snapshotsOf(name) {
  */
 export const restoreWarnings = (name, node) => poll(`skep/volumes/${encodeURIComponent(name)}/restore`, { node }).data?.Warnings ?? [];
 
+/**
+ * Returns the mount targets, after the path in the project or on the host as in a Compose file.
+ * @param {Api.Volume} volume
+ */
+export const volumePath = ({ ProjectPath, HostPath, Mounts = [] }) =>
+  [ProjectPath, HostPath, [...new Set(Mounts.map(({ Target }) => Target))].join(', ')].filter(Boolean).join(':');
+
+/**
+ * Returns the services that have used a volume which none mounts now.
+ * @param {Api.Volume} volume
+ */
+export const formerServices = ({ Mounts = [] }) => [...new Set(Mounts.filter(({ InUse }) => !InUse).map(({ Service }) => Service))].join(', ');
+
 /** @param {Api.Volume} volume */
 export const activeMove = ({ Move }) => (Move && !['completed', 'failed', 'cancelled'].includes(Move.Phase) ? Move : undefined);
 

@@ -3,7 +3,7 @@
 import { volumeActions } from '../actions/volume-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, formatBytes, formatDateTime } from '../lib/format.js';
-import { activeMove, backupStatus, copyStatus, snapshotsOf, volumeList, volumeSizes, volumeStatus } from '../state/volumes.js';
+import { activeMove, backupStatus, copyStatus, formerServices, snapshotsOf, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
 import { actionBar } from '../ui/action-dialog.js';
 import { badge, bar, card, code, columns, labelLines, link, notFound, notice, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
 import { serviceLinks } from '../ui/service-table.js';
@@ -64,6 +64,8 @@ const details = (volume) => [
       ['Kind', volume.Kind],
       ['Owner', volume.NodeID && link(volume.Node, 'node', volume.NodeID)],
       ['Services', serviceLinks(volume.Services)],
+      ['Last used by', formerServices(volume)],
+      ['Path', volumePath(volume) && code(volumePath(volume))],
       ['Held for', volume.Hold?.Reason],
       ['Last backup', relativeTime(volume.LastBackup?.Time) ?? quiet('never')],
       ['Labels', labelLines(volume.Labels)],

@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { capitalize, formatBytes } from '../lib/format.js';
 import { urgency } from '../state/model.js';
 import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
-import { activeMove, backupStatus, volumeList, volumeSizes, volumeStatus } from '../state/volumes.js';
+import { activeMove, backupStatus, formerServices, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
 import { actionButtons, reasonList } from '../ui/action-dialog.js';
 import { badge, card, code, joined, link, notice, pageHeader, quiet, relativeTime, search, whenLoaded } from '../ui/components.js';
 import { mountTable } from '../ui/mount-table.js';
@@ -51,7 +51,13 @@ function volumeTable(volumes, whenEmpty) {
         cell: (volume) => joined(nodesOf(volume).map(({ Node, NodeID }) => link(Node, 'node', NodeID))),
         sortKey: (volume) => nodesOf(volume)[0]?.Node ?? '',
       },
-      { title: 'Services', cell: (volume) => serviceLinks(volume.Services) },
+      {
+        title: 'Services',
+        cell: (volume) => [
+          formerServices(volume) ? quiet(`formerly ${formerServices(volume)}`) : serviceLinks(volume.Services),
+          volumePath(volume) !== '' && h('small', {}, volumePath(volume)),
+        ],
+      },
       { title: 'Size', style: 'number', cell: (volume) => size(volume) >= 0 && formatBytes(size(volume)), sortKey: size },
       {
         title: 'Last backup',
@@ -79,7 +85,7 @@ export default function volumes() {
       warnings.slice(0, WARNINGS_MAX).map((warning) => h('p', {}, capitalize(warning))),
       warnings.length > WARNINGS_MAX && h('p', {}, `And ${warnings.length - WARNINGS_MAX} more.`)),
     card('', whenLoaded(list, ({ Volumes }) => volumeTable(
-      Volumes.filter((volume) => matches(volume.Name, volume.Node, ...volume.Services)),
+      Volumes.filter((volume) => matches(volume.Name, volume.Node, volumePath(volume), ...volume.Services)),
       active ? 'No volume matches your search.' : 'No node has a named volume.'))),
     backups?.Mounts && card('Mounts', mountTable(
       backups.Mounts.filter((mount) => matches(mount.Service, mount.Target, mount.Source)),

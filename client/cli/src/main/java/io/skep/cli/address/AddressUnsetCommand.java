@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 /** {@code skep address unset}: removes the floating address. */
 @Command(
         name = "unset",
-        description = "Remove the floating address.",
+        description = "Remove the floating address, and wait until its holder has released it.",
         footer = "skep address unset",
         mixinStandardHelpOptions = true)
 final class AddressUnsetCommand implements Callable<Integer> {

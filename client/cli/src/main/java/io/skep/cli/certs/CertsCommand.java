@@ -68,7 +68,8 @@ public final class CertsCommand implements Runnable {
         @Option(
                 names = "--dir",
                 paramLabel = "DIR",
-                description = "Directory of the CA and its certificates (default: ./skep-certs)")
+                description = "Directory of the CA and its certificates (default: ./skep-certs; if that has no CA, all"
+                        + " commands but init use the one that skep cluster apply created)")
         private @Nullable Path directory;
 
         @Option(
@@ -306,7 +307,7 @@ public final class CertsCommand implements Runnable {
                 paramLabel = "HOST",
                 split = ",",
                 description = "Host to connect to: the name of a server certificate in --dir, or an address"
-                        + " (repeatable; default: all hosts in --dir)")
+                        + " (repeatable; default: all hosts in --dir, or a manager of the cluster)")
         private List<String> hosts = new ArrayList<>();
 
         @Option(

@@ -92,7 +92,9 @@ public final class NetCommand implements Runnable {
                 "Rotate the gossip and IPsec encryption keys.",
                 "Replaces the oldest of the three keys of each kind without interrupting connections. Managers do this"
                         + " automatically every 12 hours. If a node is lost or stolen, remove it from the cluster"
-                        + " and run this command three times, one minute apart, to retire every key that it knew."
+                        + " and run this command three times to retire every key that it knew; with Docker Engine"
+                        + " workers, one minute apart.",
+                DaemonClient.AWAITS_NODES
             },
             footer = "skep net rotate-keys",
             mixinStandardHelpOptions = true)

@@ -33,7 +33,8 @@ import picocli.CommandLine.Spec;
             "Move a pinned volume and its tasks to another node.",
             "The data is copied while the tasks run, and they stop only for the last changes. The other pinned volumes"
                     + " of these tasks move too. The move continues if this command is interrupted; repeat the command"
-                    + " to follow it again."
+                    + " to follow it again.",
+            VolumeTasks.HELP
         },
         footer = "skep volume move shop_data --to elm",
         mixinStandardHelpOptions = true)

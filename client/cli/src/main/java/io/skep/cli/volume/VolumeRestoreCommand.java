@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Restore a volume from the backup repository, and restart its tasks on that data.",
-            "Data that the node had before is kept as the volume NAME.replaced-TIME, or beside a bind's source."
+            "Data that the node had before is kept as the volume NAME.replaced-TIME, or beside a bind's source.",
+            VolumeTasks.HELP
         },
         footer = "skep volume restore shop_data --at 2026-03-01 --to elm",
         mixinStandardHelpOptions = true)

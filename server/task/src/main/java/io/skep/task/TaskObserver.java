@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 final class TaskObserver {
     private static final Logger LOG = LoggerFactory.getLogger(TaskObserver.class);
 
-    private static final Duration PERIOD = Duration.ofSeconds(10);
+    /** A check takes about 0.5 ms of CPU time, and 100 tasks must need less than 0.5 % of a core. */
+    private static final Duration PERIOD = Duration.ofSeconds(15);
 
     /** While a task starts, and while a change is undecided. */
     private static final Duration SHORT_PERIOD = Duration.ofSeconds(2);

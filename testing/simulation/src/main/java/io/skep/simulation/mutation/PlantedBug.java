@@ -123,8 +123,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "a restore does not wait for its tasks to stop",
                     "volume records",
                     "control/VolumeJobSupervisor",
-                    "&& haveStopped(state, volume)",
-                    "&& (job.getRestore() || haveStopped(state, volume))"),
+                    "&& haveStopped(state, volume.getName())",
+                    "&& (job.getRestore() || haveStopped(state, volume.getName()))"),
             new PlantedBug(
                     "the copy on a former owner that is down is forgotten",
                     "volume records",

@@ -26,6 +26,10 @@ final class OwnerChecks {
 
     private static final Duration REPORTED_WITHIN = Duration.ofMinutes(1);
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
+
+    /** Longer than a task takes to restart, whose finding says nothing about the outage that may follow. */
+    private static final Duration FINDING_LASTS = Duration.ofSeconds(15);
+
     private static final Duration SILENT_AFTER = WRITE_INTERVAL.multipliedBy(2);
 
     private final LedgerOwner owner;
@@ -40,6 +44,7 @@ final class OwnerChecks {
     private Optional<Set<Long>> keptRows = Optional.empty();
     private long watchedSinceNanos;
     private long troubleNanos;
+    private long unexplainedNanos;
     private boolean outageUnreported;
     private boolean rowsMissed;
 
@@ -54,7 +59,7 @@ final class OwnerChecks {
      * One look at the cluster.
      *
      * @param up whether the stack has settled, and all entrances have answered since the last command
-     * @param explained whether there is an outage, and it has a finding at each silent entrance
+     * @param explained whether there is an outage, and it has had a finding for a while at each silent entrance
      */
     private record Observation(Shell.Result status, List<String> findings, boolean up, boolean explained) {}
 
@@ -118,6 +123,7 @@ final class OwnerChecks {
     private void startWatching() {
         watchedSinceNanos = System.nanoTime();
         troubleNanos = watchedSinceNanos;
+        unexplainedNanos = watchedSinceNanos;
     }
 
     private Duration watched() {
@@ -163,7 +169,10 @@ final class OwnerChecks {
         if (!up) {
             troubleNanos = System.nanoTime();
         }
-        return new Observation(status, findings, up, !silent.isEmpty() && unexplained.isEmpty());
+        if (silent.isEmpty() || !unexplained.isEmpty()) {
+            unexplainedNanos = System.nanoTime();
+        }
+        return new Observation(status, findings, up, since(unexplainedNanos).compareTo(FINDING_LASTS) > 0);
     }
 
     private List<String> currentFindings(Shell.Result status) {

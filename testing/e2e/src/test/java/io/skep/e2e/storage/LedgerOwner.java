@@ -30,6 +30,9 @@ final class LedgerOwner {
     private String volume = "data";
     private int revision;
 
+    /** The last volume of which a deployment said that it is not pinned. */
+    private String unpinned = "";
+
     LedgerOwner(LedgerCluster cluster, Consumer<String> log) {
         this.cluster = cluster;
         this.log = log;
@@ -97,7 +100,20 @@ final class LedgerOwner {
     }
 
     Shell.Result deployWithDocker() {
-        return docker("stack", "deploy", "--resolve-image=never", "-c", file.toString(), STACK);
+        Shell.Result result = docker("stack", "deploy", "--resolve-image=never", "-c", file.toString(), STACK);
+        if ((result.out() + result.err()).contains("volume " + STACK + "_" + volume + " is not pinned")) {
+            unpinned = volume;
+        }
+        return result;
+    }
+
+    /** Goes on without the data that the database has left on another node, if a deployment had warned of that. */
+    boolean acceptFailover() {
+        if (!unpinned.equals(volume)) {
+            return false;
+        }
+        skep("volume", "release", STACK + "_" + volume);
+        return true;
     }
 
     /** Returns a manager that is switched on, if there is one. */

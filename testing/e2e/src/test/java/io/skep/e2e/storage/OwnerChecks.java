@@ -143,10 +143,18 @@ final class OwnerChecks {
     }
 
     private Observation observe() {
-        checkRows();
+        Optional<NavigableSet<Long>> missing = missingRows();
         boolean overdue = watched().compareTo(REPORTED_WITHIN) > 0;
         Shell.Result status = owner.manager().skep("status", "--all");
         List<String> findings = currentFindings(status);
+        if (findings.stream().anyMatch(finding -> finding.contains("without the data that"))
+                && owner.acceptFailover()) {
+            keptRows = keptRows.or(() -> Optional.of(Set.of()));
+        }
+        if (missing.isPresent() && keptRows.isEmpty() && !rowsMissed) {
+            rowsMissed = true;
+            violations.accept("no command announced it, but " + describe(missing.get()));
+        }
         if (!findings.equals(lastFindings)) {
             lastFindings = findings;
             log.accept("  after " + watched().toSeconds() + " s, the findings are " + findings);
@@ -183,6 +191,8 @@ final class OwnerChecks {
         }
         return all.stream()
                 .filter(finding -> !LedgerCluster.isAboutPastFailures(finding))
+                // As in Docker, an update stays paused after one of its tasks was killed. That reports no outage.
+                .filter(finding -> !finding.contains("update paused"))
                 .filter(finding -> !stale.contains(withoutNumbers(finding)))
                 .toList();
     }
@@ -194,16 +204,12 @@ final class OwnerChecks {
     }
 
     /** Like most applications, this one creates its table in an empty database, and then serves what it has. */
-    private void checkRows() {
-        entrances().stream()
+    private Optional<NavigableSet<Long>> missingRows() {
+        return entrances().stream()
                 .min(Comparator.comparing(client::silence))
                 .filter(client::createTable)
                 .flatMap(client::missing)
-                .filter(missing -> !missing.isEmpty() && keptRows.isEmpty() && !rowsMissed)
-                .ifPresent(missing -> {
-                    rowsMissed = true;
-                    violations.accept("no command announced it, but " + describe(missing));
-                });
+                .filter(missing -> !missing.isEmpty());
     }
 
     private static String describe(NavigableSet<Long> missing) {

@@ -18,6 +18,8 @@ import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -171,14 +173,14 @@ public final class VolumePlacement {
                     pinned(volume) + ", which was removed from the swarm",
                     new Choice("join that host again and use its copy", "skep volume adopt " + name + " --node NODE"),
                     restore(volume),
-                    release(volume));
+                    releaseAllOn(volume.getNodeId()));
         }
         if (owner.getStatus().getState() != NodeStatus.State.READY) {
             return new VolumeObstacle(
                     pinned(volume) + ", which is down",
                     new Choice("wait for the node", ""),
                     restore(volume),
-                    release(volume));
+                    releaseAllOn(volume.getNodeId()));
         }
         if (owner.getSpec().getAvailability() != Availability.ACTIVE && !staysOnDrainedOwner()) {
             return new VolumeObstacle(
@@ -188,7 +190,7 @@ public final class VolumePlacement {
                             "activate the node",
                             "docker node update --availability active " + ShellWords.quote(DisplayFormat.name(owner))),
                     move(volume),
-                    release(volume));
+                    releaseAllOn(volume.getNodeId()));
         }
         return null;
     }
@@ -271,6 +273,25 @@ public final class VolumePlacement {
 
     private static Choice release(VolumeRecord volume) {
         return new Choice("start empty", "skep volume release " + volume.getName());
+    }
+
+    /** One command names all that ties the task to an unavailable node: its pinned volumes and its other data. */
+    private Choice releaseAllOn(String nodeId) {
+        Stream<String> pinned = volumes.stream()
+                .filter(volume -> volume.getNodeId().equals(nodeId) && !SharedVolumeRules.isShared(volume))
+                .map(VolumeRecord::getName);
+        Stream<String> unpinned = DataMount.of(state, task).stream()
+                .filter(mount -> DataRecords.copiesFor(state, mount).stream()
+                        .anyMatch(use -> use.getNodeId().equals(nodeId)
+                                && !DataRecords.isActive(use)
+                                && DataRecords.pinning(state, mount.source(), use) == null))
+                .map(DataMount::source);
+        return new Choice(
+                "start empty",
+                Stream.concat(pinned, unpinned)
+                        .distinct()
+                        .map(ShellWords::quote)
+                        .collect(Collectors.joining(" ", "skep volume release ", "")));
     }
 
     /** Makes a node the owner of the volumes that have none, and returns the task with its claims. */

@@ -90,6 +90,26 @@ final class DataPlacementTest {
                         + " -> skep volume rm " + source + " --node b");
     }
 
+    @Test
+    void oneReleaseNamesPinnedVolumesAndHostPaths() {
+        String[] sources = {"shop_data", "shop_config", PATH};
+        VolumeSurvey.Builder survey = emptyManager().addPaths(answer(PATH, "b"));
+        List.of("a", "c").forEach(id -> cluster.setAvailability(id, Availability.PAUSE));
+        stack.deploy(bySkep(spec(DB, 1, sources)), survey);
+        cluster.setAvailability("a", Availability.ACTIVE);
+        stack.remove(DB);
+        stack.setUp("b", false);
+
+        stack.deploy(bySkep(spec(DB, 1, sources)), emptyManager());
+        assertThat(stack.reason(DB))
+                .contains("is pinned to node b", "(skep volume release shop_data shop_config /srv/shop)");
+
+        for (String source : sources) {
+            assertThat(stack.release(source)).isNull();
+        }
+        assertThat(stack.nodes(DB)).containsExactly("a");
+    }
+
     private void forceUpdate() {
         cluster.update(
                 stack.service(DB).getId(),

@@ -214,6 +214,23 @@ class DashboardTest {
     }
 
     @Test
+    @Order(4)
+    void aReplicaThatCompletedForGoodIsNotMissing() {
+        createService("once", "--restart-condition=none", "bb:1", "true");
+        Await.untilEquals(
+                "the dashboard's status of the service",
+                LabSwarm.SOON,
+                "complete stopped",
+                () -> String.valueOf(browser.run("""
+                        return import(new URL('state/model.js', document.querySelector('script[type=module]').src))
+                          .then(({ findService, serviceStatus, tasksOfService }) => {
+                            const service = findService('once');
+                            return service ? `${tasksOfService(service.ID)[0]?.state} ${serviceStatus(service).label}` : '';
+                          });""")));
+        docker("service", "rm", "once");
+    }
+
+    @Test
     @Order(5)
     void editsAndDeploysStacksAfterTheDiff() throws IOException {
         browser.press("Stacks");

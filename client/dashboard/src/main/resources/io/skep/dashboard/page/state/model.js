@@ -88,8 +88,21 @@ export function servicesByStack() {
 /** @param {Api.Service} service */
 export const isJob = ({ Spec }) => Boolean(Spec.Mode.ReplicatedJob ?? Spec.Mode.GlobalJob);
 
-/** @param {Api.Service} service */
-export const replicaCounts = ({ ServiceStatus }) => ({ running: ServiceStatus?.RunningTasks ?? 0, desired: ServiceStatus?.DesiredTasks ?? 0 });
+/**
+ * Counts the replicas that have exited with 0 and are not restarted.
+ * @param {Api.Service} service
+ */
+const completedReplicas = (service) => [...Map.groupBy(tasksOfService(service.ID), (task) => task.slot).values()]
+  .filter((tasks) => newestFirst(tasks)[0]?.state === 'complete').length;
+
+/**
+ * Docker's API lists completed replicas as desired, although none is missing.
+ * @param {Api.Service} service
+ */
+export function replicaCounts(service) {
+  const { RunningTasks: running = 0, DesiredTasks: desired = 0 } = service.ServiceStatus ?? {};
+  return { running, desired: running < desired && service.Spec.Mode.Replicated ? Math.max(running, desired - completedReplicas(service)) : desired };
+}
 
 /**
  * Sums the replicas of services. Surplus tasks of one service do not make up for missing ones of another.

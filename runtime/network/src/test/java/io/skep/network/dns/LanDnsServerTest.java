@@ -3,6 +3,7 @@ package io.skep.network.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.Subnet;
+import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortUserLookup;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -88,7 +89,8 @@ final class LanDnsServerTest {
     }
 
     private byte[] ask(InetAddress from, byte[] question) throws IOException {
-        try (DatagramSocket client = new DatagramSocket(0, from)) {
+        // The router asks from a virtual thread, and earlier tests may have left its carrier in their namespace.
+        try (DatagramSocket client = NetworkNamespace.ofProcess().run(() -> new DatagramSocket(0, from))) {
             client.setSoTimeout(30_000);
             client.send(new DatagramPacket(question, question.length, HERE, port));
             DatagramPacket answer = new DatagramPacket(new byte[512], 512);

@@ -70,6 +70,7 @@ class CommandTreeTest {
             "volume import",
             "volume move",
             "volume release",
+            "volume rename",
             "volume restore",
             "volume rm");
 

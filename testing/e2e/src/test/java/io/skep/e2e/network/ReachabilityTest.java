@@ -33,7 +33,8 @@ class ReachabilityTest {
         manager.startWithContainers();
         worker.startWithContainers();
         worker.load(lab.image());
-        swarm.init(manager);
+        // So that the worker keeps its tasks, however long its daemon takes to restart.
+        swarm.init(manager, "--dispatcher-heartbeat", "60s");
         swarm.join(worker, "worker");
         manager.docker("network", "create", "--driver=overlay", "shop").expect();
     }

@@ -35,6 +35,7 @@ import io.skep.wire.NodeCertificateStatusRequest;
 import io.skep.wire.NodeCertificateStatusResponse;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.Platform;
+import io.skep.wire.PluginDescription;
 import io.skep.wire.Resources;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.SessionRequest;
@@ -301,6 +302,9 @@ public final class FakeDockerWorker implements AutoCloseable {
                 .setResources(Resources.newBuilder().setNanoCpus(4_000_000_000L).setMemoryBytes(8L << 30))
                 .setEngine(EngineDescription.newBuilder()
                         .setEngineVersion("20.10.24")
+                        .addPlugins(PluginDescription.newBuilder()
+                                .setType("Network")
+                                .setName("overlay"))
                         .putAllLabels(engineLabels))
                 .setFeatureLevel(engineLabels.isEmpty() ? 0 : FeatureLevel.CURRENT)
                 .setAnswersNames(answersNames)

@@ -2,6 +2,7 @@ package io.skep.manager.dispatcher;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
@@ -19,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -158,9 +160,28 @@ public final class NodeSession {
     /** These tasks of the node changed. */
     void markTasksChanged(Set<String> taskIds) {
         AssignmentStream current = assignments;
-        if (current != null) {
+        if (current == null) {
+            return;
+        }
+        if (attachesDockerContainer(taskIds)) {
+            var _ = ports.executor().schedule(() -> current.touch(taskIds), BATCH.toNanos(), TimeUnit.NANOSECONDS);
+        } else {
             current.touch(taskIds);
         }
+    }
+
+    /**
+     * Docker fails a container's attachment that arrives before the session message with the node's own address in that
+     * network. It relies on SwarmKit's batching, which delays every assignment.
+     */
+    private boolean attachesDockerContainer(Set<String> taskIds) {
+        ClusterState state = ports.store().state();
+        Node node = state.nodes().get(nodeId);
+        return node != null
+                && !NodeCapabilities.isSkep(node)
+                && taskIds.stream()
+                        .map(state.tasks()::get)
+                        .anyMatch(task -> task != null && task.getSpec().hasAttachment());
     }
 
     /** The state was replaced as a whole. */

@@ -264,6 +264,46 @@ class DispatcherTest {
     }
 
     @Test
+    void aDockerEngineGetsItsAddressInANetworkWellBeforeAnAttachment() throws Exception {
+        Received<SessionMessage> session = worker.session("");
+        Received<AssignmentsMessage> assignments =
+                worker.assignments(session.next().getSessionId());
+        assertThat(assignments.next().getChangesList()).isEmpty();
+        // Repeated, because a cold JVM is slow enough by itself.
+        for (String name : List.of("first", "second", "third")) {
+            NetworkSpec.Builder network = NetworkSpec.newBuilder().setAttachable(true);
+            network.getAnnotationsBuilder().setName(name);
+            network.getDriverConfigBuilder().setName("overlay");
+            manager.execute(TestCluster.command()
+                    .setCreateNetwork(CreateNetworkRequest.newBuilder().setSpec(network))
+                    .build());
+            long requested = System.nanoTime();
+            var _ = ResourceAllocatorGrpc.newBlockingStub(worker.channel())
+                    .attachNetwork(AttachNetworkRequest.newBuilder()
+                            .setConfig(NetworkAttachmentConfig.newBuilder().setTarget(name))
+                            .setContainerId(name)
+                            .build());
+
+            assertThat(assignments
+                            .next()
+                            .getChanges(0)
+                            .getAssignment()
+                            .getTask()
+                            .getSpec()
+                            .getAttachment()
+                            .getContainerId())
+                    .isEqualTo(name);
+            assertThat(Duration.ofNanos(System.nanoTime() - requested)).isGreaterThanOrEqualTo(Duration.ofMillis(100));
+            session.until(message -> message.getNode().getAttachmentsList().stream()
+                    .anyMatch(each -> each.getNetwork()
+                            .getSpec()
+                            .getAnnotations()
+                            .getName()
+                            .equals(name)));
+        }
+    }
+
+    @Test
     void aRemovedNodeLosesItsSession() throws Exception {
         Received<SessionMessage> session = worker.session("");
         session.next();

@@ -9,6 +9,8 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   # initdb fails if the directory contains anything at all.
   initdb --username="$POSTGRES_USER" --pwfile=<(echo "$POSTGRES_PASSWORD") --encoding=UTF8
   echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
+  # A power cut may follow at once.
+  sync "$PGDATA/pg_hba.conf"
   pg_ctl --wait --options='-c listen_addresses=' start
   createdb --username="$POSTGRES_USER" "$POSTGRES_DB"
   for script in /docker-entrypoint-initdb.d/*.sql; do

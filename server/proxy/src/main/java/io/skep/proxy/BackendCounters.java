@@ -6,7 +6,7 @@ import java.util.Map;
  * What HAProxy has counted for the requests to one service, in total or between two samples.
  *
  * @param served responses of the application, except the {@code errors}
- * @param errors responses with the status 502, 503 or 504, and complaints about plain HTTP on a TLS port
+ * @param errors responses with the status 500, 502, 503 or 504, and complaints about plain HTTP on a TLS port
  * @param errorStatus the status of the last of these
  * @param unanswered requests that have ended without a response, also because their clients gave up
  * @param reset those of them that have not even got HAProxy's own error. That is how it passes a closed connection on

@@ -158,6 +158,7 @@ class BackendMonitorTest {
         }
         assertThat(failuresAt(45))
                 .isEqualTo(Map.of(
+                        "buggy", "ERROR_STATUS 500",
                         "starting", "ERROR_STATUS 503",
                         "nginx", "TLS 400",
                         "go", "TLS 400",

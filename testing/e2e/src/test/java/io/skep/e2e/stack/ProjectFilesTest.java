@@ -142,16 +142,15 @@ class ProjectFilesTest {
 
         deploy("--overwrite", "./app/settings").expect();
         assertThat(in("web", "cat /app/settings")).isEqualTo("2");
-        assertThat(
-                        shell(
-                                "cat \"$1\"/settings",
-                                dataOf(worker
-                                        .docker("volume", "ls", "-q", "-f", "name=replaced", "-f", "dangling=true")
-                                        .lines()
-                                        .stream()
-                                        .filter(name -> name.startsWith("site_"))
-                                        .findAny()
-                                        .orElseThrow())))
+        assertThat(worker.docker("volume", "ls", "-q", "-f", "dangling=true").expect())
+                .as("the overwritten file is kept from a prune")
+                .doesNotContain("replaced");
+        assertThat(shell(
+                        "cat \"$1\"/settings",
+                        dataOf(worker.docker("volume", "ls", "-q", "-f", "name=replaced").lines().stream()
+                                .filter(name -> name.startsWith("site_"))
+                                .findAny()
+                                .orElseThrow())))
                 .isEqualTo("mine");
 
         manager.docker("stack", "rm", "site").expect();

@@ -195,7 +195,7 @@ public final class DataPlacement {
             first = new Choice(
                     "activate the node", "docker node update --availability active " + ShellWords.quote(name));
         } else {
-            first = new Choice("make room there, and check the task's ports and other mounts", "");
+            first = new Choice("free CPU or memory there, and check the task's ports and other mounts", "");
         }
         // One command names all that ties the task to this node.
         String sources = locations.stream()

@@ -242,9 +242,7 @@ public final class ContainerdTasks {
     }
 
     private EngineException translate(StatusRuntimeException e) {
-        // containerd may report the timeout just before the client's deadline expires.
-        if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
-                || String.valueOf(e.getStatus().getDescription()).contains("context deadline exceeded")) {
+        if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
             return EngineException.internal(
                     "container runtime did not respond within " + timeout.toSeconds()
                             + " s; check whether the runtime or one of its hooks is blocked",

@@ -165,7 +165,8 @@ final class UnaryChannel extends Channel implements AutoCloseable {
             metadata.put(name, String.valueOf(headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER))));
         }
         if (deadline != null) {
-            long left = deadline.timeRemaining(TimeUnit.MILLISECONDS);
+            // Rounded up, so that containerd never gives up before the deadline has expired here.
+            long left = Math.ceilDiv(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.MILLISECONDS.toNanos(1));
             if (left <= 0) {
                 return new Response(Status.DEADLINE_EXCEEDED);
             }
@@ -195,7 +196,11 @@ final class UnaryChannel extends Channel implements AutoCloseable {
                 }
                 Response answer = connection.call(path, metadata, message);
                 release(connection);
-                return answer;
+                // At the deadline a shim kills its runtime, and may report that exit instead of the timeout.
+                return !answer.status().isOk() && deadline != null && deadline.isExpired()
+                        ? new Response(Status.DEADLINE_EXCEEDED.withDescription(
+                                answer.status().getDescription()))
+                        : answer;
             } catch (UnprocessedException e) {
                 discard(connection);
                 // Retry only for a pooled connection, whose containerd may have exited.

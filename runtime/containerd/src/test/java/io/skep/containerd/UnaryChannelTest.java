@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Empty;
 import io.grpc.BindableService;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -38,6 +39,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -238,6 +240,34 @@ class UnaryChannelTest {
         Metadata received = headers;
         assertThat(received.keys()).contains("grpc-timeout");
         assertThat(lengthOf(1)).isEqualTo(1);
+    }
+
+    @Test
+    void aFailureAtTheDeadlineIsATimeout() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        Deadline deadline = Deadline.after(10, TimeUnit.MINUTES, new Deadline.Ticker() {
+            @Override
+            public long nanoTime() {
+                return nanos.get();
+            }
+        });
+        nanos.set(1);
+        server.shutdownNow().awaitTermination();
+        serve(new ImagesGrpc.ImagesImplBase() {
+            @Override
+            public void delete(DeleteImageRequest request, StreamObserver<Empty> answer) {
+                nanos.set(TimeUnit.MINUTES.toNanos(10));
+                answer.onError(Status.UNKNOWN.withDescription("exit status 137").asRuntimeException());
+            }
+        });
+        assertThatThrownBy(() ->
+                        containerd.images().withDeadline(deadline).delete(DeleteImageRequest.getDefaultInstance()))
+                .isInstanceOfSatisfying(
+                        StatusRuntimeException.class,
+                        failure -> assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
+        Metadata received = headers;
+        assertThat(received.get(Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER)))
+                .isEqualTo("600000m");
     }
 
     @Test

@@ -45,6 +45,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -83,6 +84,7 @@ final class EngineExecutorTest {
         final FileTaskStore store;
         final TaskManager manager;
         final ScheduledThreadPoolExecutor serial = new ScheduledThreadPoolExecutor(1);
+        private final Set<String> running = new HashSet<>();
 
         Worker() throws Exception {
             Networks networks = new Networks(
@@ -132,7 +134,14 @@ final class EngineExecutorTest {
 
         void assign(Task.Builder task, TaskState desired) throws Exception {
             Task built = task.setDesiredState(desired).build();
-            serially(() -> manager.assign(built, (id, status) -> statuses.add(status)));
+            serially(() -> manager.assign(built, this::report));
+        }
+
+        /** A running task is reported again with its reachability, which must not count as another task's start. */
+        private void report(String taskId, TaskStatus status) {
+            if (status.getState() != TaskState.RUNNING || running.add(taskId)) {
+                statuses.add(status);
+            }
         }
 
         @Override

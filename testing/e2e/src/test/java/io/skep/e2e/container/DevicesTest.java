@@ -43,6 +43,7 @@ class DevicesTest {
             touch /run/vendor/library
             """;
 
+    /** The hook reads its stdin, as real ones do: crun 1.8.1 fails if a hook exits before the state is written. */
     private static final String YAML_SPEC = """
             cdiVersion: 0.7.0
             kind: acme.example/board
@@ -51,7 +52,7 @@ class DevicesTest {
               mounts:
                 - {hostPath: /run/vendor/library, containerPath: /opt/acme/library, options: [ro, bind]}
               hooks:
-                - {hookName: createRuntime, path: /bin/sh, args: [sh, -c, 'echo "$WORD" >>/run/vendor/library'], env: [WORD=hook]}
+                - {hookName: createRuntime, path: /bin/sh, args: [sh, -c, 'cat >/dev/null; echo "$WORD" >>/run/vendor/library'], env: [WORD=hook]}
             devices:
               - name: first
                 containerEdits:

@@ -97,7 +97,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "`rolling`",
-            "[safe updates](../guides/safe-updates.md#update-without-downtime) of its stack roll, without a"
+            "[safe updates](../guides/deploy.md#update-without-downtime) of its stack roll, without a"
                     + " copy of the data"),
     DRAIN_TIMEOUT(
             "io.skep.drain-timeout",

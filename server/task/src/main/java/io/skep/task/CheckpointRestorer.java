@@ -21,6 +21,7 @@ final class CheckpointRestorer implements VolumeWorker {
     private final VolumeOperation operation;
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
+    private final List<String> unrestored = new ArrayList<>();
 
     CheckpointRestorer(VolumeOperation operation, Supplier<Volumes> volumes, Supplier<VolumeUsers> users) {
         this.operation = operation;
@@ -36,9 +37,17 @@ final class CheckpointRestorer implements VolumeWorker {
             restored.add(require(claim.getName(), wanted.getId()));
         }
         for (Volume volume : restored) {
-            volumes.get().checkpoints().restore(volume, wanted.getId(), wanted.getKeptSuffix());
-            LOG.info("volume: restored the data from before an update: volume.name={}", volume.getName());
+            if (volumes.get().checkpoints().restore(volume, wanted.getId(), wanted.getKeptSuffix())) {
+                LOG.info("volume: restored the data from before an update: volume.name={}", volume.getName());
+            } else {
+                unrestored.add(volume.getName());
+            }
         }
+    }
+
+    @Override
+    public List<String> unrestoredVolumes() {
+        return List.copyOf(unrestored);
     }
 
     private Volume require(String name, String id) throws IOException {

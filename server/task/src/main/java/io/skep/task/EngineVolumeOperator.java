@@ -10,6 +10,7 @@ import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
+import io.skep.linux.DiskSync;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeMark;
 import io.skep.wire.VolumeOperation;
@@ -108,7 +109,12 @@ final class EngineVolumeOperator implements VolumeOperator {
             if (volume != null) {
                 volumes.get().checkpoints().discard(volume, operation.getDiscardCheckpoint()::equals);
             }
+            if (!operation.getDiscardKeptSuffix().isEmpty()) {
+                volumes.get().checkpoints().discardReplaced(claim.getName(), operation.getDiscardKeptSuffix());
+            }
         }
+        // Btrfs frees the space only with its next commit, and a copy may be waiting for it.
+        DiskSync.fileSystem(volumesDirectory);
     }
 
     /** Leaves a volume of the same name alone unless it is marked as a copy of this one. */
@@ -157,6 +163,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.SUCCEEDED)
                     .setSnapshot(worker.snapshot())
+                    .addAllUnrestoredVolumes(worker.unrestoredVolumes())
                     .build();
         } catch (IOException | TaskFailure | RuntimeException e) {
             if (Thread.interrupted()) {

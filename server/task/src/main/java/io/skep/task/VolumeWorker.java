@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
+import java.util.List;
 
 /** The blocking part of one volume operation. It runs on its own platform thread, which is interrupted to cancel it. */
 interface VolumeWorker extends AutoCloseable {
@@ -15,6 +16,11 @@ interface VolumeWorker extends AutoCloseable {
     /** Returns the backup snapshot of an operation that has succeeded, if it has one. */
     default String snapshot() {
         return "";
+    }
+
+    /** Returns the volumes that a restore has left as they were. */
+    default List<String> unrestoredVolumes() {
+        return List.of();
     }
 
     /**

@@ -1,10 +1,10 @@
 package io.skep.engine.copy;
 
+import io.skep.common.SpaceShortage;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /** Fails a copy before it fills its disk. */
 final class SpaceGuard {
@@ -37,13 +37,7 @@ final class SpaceGuard {
         long reserve = Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
         long free = disk.getUsableSpace();
         if (bytes > free - reserve) {
-            throw new IOException(String.format(
-                    Locale.ROOT,
-                    "not enough free space: %,d MiB are needed and %,d MiB must stay free, but %,d MiB are available; %s",
-                    Math.ceilDiv(bytes, 1 << 20),
-                    reserve >> 20,
-                    free >> 20,
-                    advice));
+            throw new IOException(SpaceShortage.message(bytes, reserve, free) + "; " + advice);
         }
     }
 }

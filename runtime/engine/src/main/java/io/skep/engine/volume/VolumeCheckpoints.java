@@ -65,20 +65,37 @@ public final class VolumeCheckpoints {
      * the volume has no data, so no task can start on it.
      *
      * @param keptSuffix for the name of the new volume that gets the replaced data
+     * @return false if a restore with another suffix has used the checkpoint, so that this one changed nothing
      */
-    public void restore(Volume volume, String id, String keptSuffix) throws IOException {
+    public boolean restore(Volume volume, String id, String keptSuffix) throws IOException {
         Path data = Path.of(volume.getMountpoint());
+        String kept = VolumeStaging.withSuffix(volume.getName(), keptSuffix);
         try (var _ = locks.lock(volume.getName())) {
             if (!isRestorable(volume, id)) {
                 // The earlier attempt may have ended before its sync.
                 DiskSync.directory(data.resolveSibling("."));
-                return;
+                return volumes.find(kept) != null;
             }
             releaseReserve(directory(volume, id));
             if (Files.exists(data)) {
-                rename(data, keptDirectory(VolumeStaging.withSuffix(volume.getName(), keptSuffix)));
+                rename(data, keptDirectory(kept));
+            } else if (volumes.find(kept) == null) {
+                // It tells a repetition which restore has used the checkpoint.
+                var _ = keptDirectory(kept);
             }
             rename(directory(volume, id).resolve(LocalDriver.DATA), data);
+            return true;
+        }
+    }
+
+    /** Deletes the volume with the data that a restore replaced, unless someone has put it to use. */
+    public void discardReplaced(String name, String keptSuffix) {
+        Volume kept = volumes.find(VolumeStaging.withSuffix(name, keptSuffix));
+        if (kept != null
+                && SetAsideVolumes.includes(kept)
+                && !VolumeGeneration.isMarked(kept)
+                && !volumes.isUsed(kept.getName())) {
+            volumes.remove(kept.getName(), true);
         }
     }
 

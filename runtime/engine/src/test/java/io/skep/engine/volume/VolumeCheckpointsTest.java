@@ -54,9 +54,10 @@ final class VolumeCheckpointsTest {
             shell(directory, "mv -T volumes/db/_data volumes/db.failed/_data");
             restart().checkpoints().discard(volume, _ -> true);
         }
-        restart().checkpoints().restore(volume, "one", ".failed");
+        assertThat(restart().checkpoints().restore(volume, "one", ".failed")).isTrue();
         shell(directory, "sed -i s/$/+later/ volumes/db/_data/file");
-        restart().checkpoints().restore(volume, "one", ".failed");
+        assertThat(restart().checkpoints().restore(volume, "one", ".failed")).isTrue();
+        assertThat(restart().checkpoints().restore(volume, "one", ".replaced")).isFalse();
         assertThat(contents()).containsExactly("db: old+later", "db.failed: new");
     }
 
@@ -89,6 +90,21 @@ final class VolumeCheckpointsTest {
         restart().checkpoints().discard(volume, "two"::equals);
         assertThat(shell(directory, "ls -A volumes/db/checkpoints")).isEqualTo("one\n");
         assertThatThrownBy(() -> restart().checkpoints().exists(volume, "..")).hasMessageContaining("invalid");
+    }
+
+    @Test
+    void discardsFailedDataUnlessItHasBeenPinned() throws Exception {
+        String suffix = ".failed-20260301T030000Z";
+        Volume volume = failedUpdate();
+        restart().checkpoints().restore(volume, "one", suffix);
+        VolumeGeneration.markUnclaimed(restart().require("db" + suffix));
+        restart().checkpoints().discardReplaced("db", suffix);
+        restart().checkpoints().discardReplaced("db", "");
+        assertThat(contents()).containsExactly("db: old", "db" + suffix + ": new");
+
+        shell(directory, "rm volumes/db.failed-*/generation");
+        restart().checkpoints().discardReplaced("db", suffix);
+        assertThat(contents()).containsExactly("db: old");
     }
 
     @Test

@@ -51,6 +51,11 @@ final class ReachabilityFilter {
     private final Map<Step, Duration> brokenSince = new EnumMap<>(Step.class);
     private boolean socketsKnown;
     private int doublings;
+    /** When the task was first seen to accept clients. */
+    private @Nullable Duration servingSince;
+    /** Whether a socket that accepted clients has been missing, however briefly. */
+    private boolean hasLostSocket;
+
     private Duration restartEnd = Duration.ZERO;
 
     /** @param reported the report of an earlier daemon, or null */
@@ -60,7 +65,12 @@ final class ReachabilityFilter {
             socketsKnown = !reported.getSocketsUnknown();
             reported.getListeningList()
                     .forEach(socket -> listening.put(
-                            socket.toBuilder().clearStartupSeconds().build(), socket));
+                            socket.toBuilder()
+                                    .clearStartupSeconds()
+                                    .clearOnDemand()
+                                    .build(),
+                            socket));
+            servingSince = listening.keySet().stream().anyMatch(this::acceptsClients) ? Duration.ZERO : null;
             reported.getBrokenList().forEach(step -> broken.put(step.getStep(), step));
         }
     }
@@ -102,6 +112,21 @@ final class ReachabilityFilter {
         return !closedSince.isEmpty() || !brokenSince.isEmpty();
     }
 
+    /** Returns whether the task has been seen to accept clients. */
+    boolean hasServed() {
+        return servingSince != null;
+    }
+
+    private boolean acceptsClients(ListeningSocket socket) {
+        return !TaskSockets.isLoopback(socket) && (served.test(socket) || socket.getPort() < TaskPorts.EPHEMERAL_MIN);
+    }
+
+    private boolean isOnDemand(Duration openedAt) {
+        return openedAt.compareTo(TaskPorts.STARTUP_MAX) >= 0
+                && servingSince != null
+                && openedAt.compareTo(servingSince) > 0;
+    }
+
     private static boolean hasLasted(Duration since, Duration minimum, Duration now) {
         return since.plus(minimum).compareTo(now) <= 0;
     }
@@ -109,6 +134,7 @@ final class ReachabilityFilter {
     private void removeClosed(Set<ListeningSocket> sockets, Duration now) {
         closedSince.keySet().removeAll(sockets);
         for (ListeningSocket socket : List.copyOf(listening.keySet())) {
+            hasLostSocket |= !sockets.contains(socket) && acceptsClients(socket);
             if (!sockets.contains(socket)
                     && hasLasted(closedSince.computeIfAbsent(socket, _ -> now), CLOSED_MIN, now)
                     && now.compareTo(restartEnd) >= 0) {
@@ -126,6 +152,9 @@ final class ReachabilityFilter {
 
     private void addOpened(Set<ListeningSocket> sockets, Duration now) {
         openSince.keySet().retainAll(sockets);
+        if (servingSince == null && sockets.stream().anyMatch(this::acceptsClients)) {
+            servingSince = now;
+        }
         List<ListeningSocket> unreported = sockets.stream()
                 .filter(socket -> !listening.containsKey(socket))
                 .sorted(Comparator.comparing((ListeningSocket socket) -> !served.test(socket))
@@ -141,13 +170,22 @@ final class ReachabilityFilter {
                         socket,
                         former.getOrDefault(
                                 socket,
-                                socket.toBuilder().setStartupSeconds(startup).build()));
+                                socket.toBuilder()
+                                        .setStartupSeconds(startup)
+                                        .setOnDemand(isOnDemand(since))
+                                        .build()));
             }
         }
     }
 
-    /** Whatever ends an outage counts at once. Other sockets must last longer, the more of them have gone. */
+    /**
+     * Whatever completes a start or ends an outage counts at once, because a deployment or an alarm waits for it. Other
+     * sockets must last longer, the more of them have gone.
+     */
     private Duration openMinimum(ListeningSocket socket, Duration now) {
+        if (acceptsClients(socket) && !hasLostSocket && !isOnDemand(now)) {
+            return Duration.ZERO;
+        }
         boolean returns = former.containsKey(socket);
         if (served.test(socket)) {
             // A port that opens later may be one of FTP's data ports.

@@ -39,6 +39,7 @@ final class TaskObserver {
     private final ReachabilityFilter filter;
     private final Runnable onChange;
     private final long startNanos;
+    private final boolean hasClients;
     private volatile @Nullable Reachability report;
     private Run run;
     private int reportedPid;
@@ -68,6 +69,7 @@ final class TaskObserver {
         Set<Integer> udp = TaskPorts.published(task, Protocol.UDP);
         this.check = new TaskCheck(executor, container, udp);
         this.filter = new ReachabilityFilter(report, socket -> socket.getUdp() || tcp.contains(socket.getPort()));
+        this.hasClients = !tcp.isEmpty() || !udp.isEmpty();
         ContainerState state = container.record().getState();
         long now = System.nanoTime();
         long ageMillis =
@@ -77,7 +79,8 @@ final class TaskObserver {
                         .toNanos();
         this.run = Run.of(state);
         this.reportedPid = state.getPid();
-        this.dueNanos = next(now, SHORT_PERIOD);
+        // A task that has passed its health check has opened its sockets, and a deployment may wait for the report.
+        this.dueNanos = state.hasHealth() && reported == null ? now : next(now, SHORT_PERIOD);
     }
 
     /** Returns the report in a task's status, without the leader's part; null if it has none. */
@@ -105,7 +108,8 @@ final class TaskObserver {
         }
         if (!run.equals(before) || now - dueNanos >= 0) {
             observe(task, age);
-            boolean unsettled = filter.isUndecided() || age.compareTo(STARTING) < 0;
+            Duration starting = hasClients && !filter.hasServed() ? TaskPorts.STARTUP_MAX : STARTING;
+            boolean unsettled = filter.isUndecided() || age.compareTo(starting) < 0;
             dueNanos = next(System.nanoTime(), unsettled ? SHORT_PERIOD : PERIOD);
         }
         return dueNanos - System.nanoTime();

@@ -2,6 +2,7 @@ package io.skep.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.model.TaskSockets;
 import io.skep.wire.BrokenStep;
 import io.skep.wire.BrokenStep.Step;
 import io.skep.wire.ListeningSocket;
@@ -75,7 +76,48 @@ class ReachabilityFilterTest {
         observe(3600, second -> IntStream.of(PUBLISHED, 40000 + second / 100, 2000 + second / 6));
 
         assertThat(ports()).containsExactly(PUBLISHED);
-        assertThat(changes).isEqualTo(1);
+        // The start, and the end of the one such socket that it included.
+        assertThat(changes).isEqualTo(2);
+    }
+
+    @Test
+    void theSocketsOfAStartCountAtOnceHoweverLongItTook() {
+        observe(900, 40000);
+        assertThat(filter.hasServed()).isFalse();
+
+        observe(2, 5432, 9187, 40000);
+        assertThat(ports()).contains(5432, 9187);
+        assertThat(report.getListeningList()).noneMatch(ListeningSocket::getOnDemand);
+    }
+
+    @Test
+    void aTemporaryServerOnLoopbackDoesNotDelayTheRealOne() {
+        Set<ListeningSocket> temporary = Set.of(ListeningSocket.newBuilder()
+                .setAddress("127.0.0.1")
+                .setPort(5432)
+                .build());
+        for (; now < 20; now += 2) {
+            report = filter.add(temporary, broken, Duration.ofSeconds(now));
+        }
+        observe(4);
+        observe(2, 5432);
+
+        assertThat(new TaskSockets(report.getListeningList()).binding(5432)).isEqualTo(TaskSockets.Binding.REACHABLE);
+    }
+
+    @Test
+    void aSocketThatOpensLongAfterTheStartIsMarked() {
+        observe(900, PUBLISHED);
+        observe(8, PUBLISHED, 25565);
+        assertThat(ports()).containsExactly(PUBLISHED);
+
+        observe(2, PUBLISHED, 25565);
+        assertThat(report.getListeningList()).map(ListeningSocket::getOnDemand).containsExactly(false, true);
+
+        changes = 0;
+        filter = new ReachabilityFilter(report, ReachabilityFilterTest::isPublished);
+        observe(60, PUBLISHED, 25565);
+        assertThat(changes).isZero();
     }
 
     @Test

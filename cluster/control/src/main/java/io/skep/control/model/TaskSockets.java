@@ -52,17 +52,17 @@ public record TaskSockets(List<ListeningSocket> sockets) {
         int more = sockets.size() - DESCRIBED_MAX;
         return sockets.stream()
                 .limit(DESCRIBED_MAX)
-                .map(TaskSockets::describe)
+                .map(TaskSockets::name)
                 .collect(Collectors.joining(", ", "listens on ", more > 0 ? " and " + more + " more" : ""));
     }
 
-    private static String describe(ListeningSocket socket) {
+    public static String name(ListeningSocket socket) {
         String address = socket.getAddress();
         String host = address.isEmpty() ? "" : address.contains(":") ? "[" + address + "]:" : address + ":";
         return host + socket.getPort() + (socket.getUdp() ? "/udp" : "/tcp");
     }
 
-    private static boolean isLoopback(ListeningSocket socket) {
+    public static boolean isLoopback(ListeningSocket socket) {
         return socket.getAddress().startsWith("127.") || socket.getAddress().equals("::1");
     }
 }

@@ -19,6 +19,7 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,14 @@ final class StackClusterOptions {
 
     @Option(names = "--context", paramLabel = "CONTEXT", description = "Docker context to use")
     private @Nullable String context;
+
+    @Option(
+            names = "--service",
+            paramLabel = "SERVICE",
+            split = ",",
+            description =
+                    "Only this service, with its migrations and the dependencies that are not deployed; repeatable")
+    private List<String> services = new ArrayList<>();
 
     @Option(names = "--prune", description = "Remove the stack's services that the files no longer have")
     private boolean prune;
@@ -67,6 +76,20 @@ final class StackClusterOptions {
                 throw new TypeConversionException(e.getMessage());
             }
         }
+    }
+
+    /** Returns none for the whole stack. */
+    List<String> services() {
+        return services;
+    }
+
+    /** Names what is deployed or compared, to begin a sentence. */
+    String subject(String stack) {
+        return switch (services.size()) {
+            case 0 -> "Stack " + stack;
+            case 1 -> "Service " + services.getFirst() + " of stack " + stack;
+            default -> "Each of the services " + String.join(", ", services) + " of stack " + stack;
+        };
     }
 
     StackApi connect(CommandContext terminal) {

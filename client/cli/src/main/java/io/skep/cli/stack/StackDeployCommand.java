@@ -8,6 +8,7 @@ import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.file.ComposeProject;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.util.Map;
@@ -23,7 +24,11 @@ import picocli.CommandLine.Option;
             "Create or update a stack from Compose files, and wait until it runs.",
             "Validates everything first, updates only the objects that changed, and rolls back an update that fails."
         },
-        footer = {"skep stack deploy", "skep stack deploy shop -c compose.yaml -c production.yaml --prune"},
+        footer = {
+            "skep stack deploy",
+            "skep stack deploy --service web",
+            "skep stack deploy shop -c compose.yaml -c production.yaml --prune"
+        },
         mixinStandardHelpOptions = true)
 final class StackDeployCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -65,7 +70,8 @@ final class StackDeployCommand implements Callable<Integer> {
         }
         try (StackApi api = cluster.connect(terminal)) {
             StackPlan plan = StackFindings.report(terminal.err(), diagnostics -> {
-                StackModel stack = files.convert(api, terminal.environment(), diagnostics);
+                ComposeProject project = files.load(terminal.environment(), cluster.services(), diagnostics);
+                StackModel stack = files.convert(api, project, cluster.services(), diagnostics);
                 return noBuild
                         ? cluster.planner(api, stack, terminal, diagnostics).plan(Map.of())
                         : cluster.buildAndPlan(api, stack, terminal, diagnostics);
@@ -89,7 +95,7 @@ final class StackDeployCommand implements Callable<Integer> {
             }
             boolean changed =
                     plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
-            output.print("Stack " + plan.name()
+            output.print(cluster.subject(plan.name())
                     + (!changed ? " is up to date." : detach ? " is submitted." : " is deployed."));
             return 0;
         }

@@ -10,7 +10,6 @@ import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan;
-import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
@@ -61,8 +60,8 @@ final class StackDiffCommand implements Callable<Integer> {
         Comparison comparison;
         try (StackApi api = cluster.connect(terminal)) {
             comparison = StackFindings.report(terminal.err(), diagnostics -> {
-                ComposeProject project = files.load(terminal.environment(), diagnostics);
-                StackModel stack = files.convert(project, StackPlanner.deployed(api, project.name()), diagnostics);
+                ComposeProject project = files.load(terminal.environment(), cluster.services(), diagnostics);
+                StackModel stack = files.convert(api, project, cluster.services(), diagnostics);
                 DiffRedactor redactor = new DiffRedactor(project.variables(), terminal.environment());
                 if (build) {
                     return new Comparison(cluster.buildAndPlan(api, stack, terminal, diagnostics), redactor);
@@ -90,7 +89,7 @@ final class StackDiffCommand implements Callable<Integer> {
         }
         changes.forEach(change -> print(change, comparison.redactor(), terminal.out()));
         if (changes.isEmpty()) {
-            terminal.out().println("Stack " + plan.name() + " is up to date.");
+            terminal.out().println(cluster.subject(plan.name()) + " is up to date.");
         }
         return code;
     }

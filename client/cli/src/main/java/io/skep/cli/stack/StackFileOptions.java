@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.ComposeInput;
@@ -88,6 +89,12 @@ final class StackFileOptions {
     private List<String> overwrite = new ArrayList<>();
 
     ComposeProject load(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
+        return load(environment, List.of(), diagnostics);
+    }
+
+    /** Reads the files, with the profiles of these services active too. */
+    ComposeProject load(Map<String, String> environment, List<String> services, Diagnostics diagnostics)
+            throws IOException {
         List<String> paths = files.isEmpty() ? defaultFiles(Objects.requireNonNullElse(directory, HERE)) : files;
         // A pipe, as from <(envsubst), is in no project's directory.
         Path first = Path.of(paths.getFirst());
@@ -102,13 +109,16 @@ final class StackFileOptions {
                         environment,
                         Set.copyOf(profiles),
                         Set.copyOf(ignored)),
+                services,
                 diagnostics);
     }
 
-    /** Reads the files, and converts them for the cluster's present stack. */
-    StackModel convert(StackApi api, Map<String, String> environment, Diagnostics diagnostics) throws IOException {
-        ComposeProject project = load(environment, diagnostics);
-        return convert(project, StackPlanner.deployed(api, project.name()), diagnostics);
+    /** Converts a project for the cluster's present stack: these services, or all if there are none. */
+    StackModel convert(StackApi api, ComposeProject project, List<String> services, Diagnostics diagnostics)
+            throws IOException {
+        DeployedStack deployed = StackPlanner.deployed(api, project.name());
+        ServiceSelection.checkName(api, project, deployed, diagnostics);
+        return ServiceSelection.narrow(convert(project, deployed, diagnostics), services, deployed, diagnostics);
     }
 
     StackModel convert(ComposeProject project, DeployedStack deployed, Diagnostics diagnostics) throws IOException {

@@ -43,8 +43,14 @@ public final class ComposeLoader {
      * @throws ComposeException if a file is missing or invalid
      */
     public static ComposeProject load(ComposeInput input, Diagnostics diagnostics) throws ComposeException {
+        return load(input, List.of(), diagnostics);
+    }
+
+    /** Reads a project, and also activates the profiles of the services that a command names, as Compose does. */
+    public static ComposeProject load(ComposeInput input, List<String> services, Diagnostics diagnostics)
+            throws ComposeException {
         try {
-            ComposeProject project = new ComposeLoader(input, diagnostics).load();
+            ComposeProject project = new ComposeLoader(input, diagnostics).load(services);
             diagnostics.requireNoErrors();
             return project;
         } catch (YamlException e) {
@@ -59,12 +65,13 @@ public final class ComposeLoader {
         return new DotEnv(source, Map.<String, String>of()::get, diagnostics, new LoadBudget()).parse(false);
     }
 
-    private ComposeProject load() throws YamlException {
+    private ComposeProject load(List<String> named) throws YamlException {
         YamlPosition start = new YamlPosition(input.sources().getFirst().name(), 1);
         ComposeNode origin = new ComposeNode(ComposeKey.ROOT, "", start, null);
         Map<String, String> variables = variables(
                 input.variableFiles().isEmpty() ? dotEnv(origin, ".") : input.variableFiles(), input.environment());
-        String name = name(variables);
+        String defaultName = defaultName(variables);
+        String name = input.name().isEmpty() ? defaultName : input.name();
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9_-]*")) {
             throw start.error("invalid stack name \"" + name + "\": expected letters, digits, - and _");
         }
@@ -75,6 +82,12 @@ public final class ComposeLoader {
         if (profiles.isEmpty()) {
             profiles.addAll(List.of(
                     variables.getOrDefault("COMPOSE_PROFILES", "").strip().split("\\s*,\\s*", -1)));
+        }
+        for (String service : named) {
+            ComposeNode services = root.get("services");
+            String key = service.startsWith(name + "_") ? service.substring(name.length() + 1) : service;
+            profiles.addAll(
+                    services.get(service).or(services.get(key)).get("profiles").texts());
         }
         Map<String, ComposeNode> active = new LinkedHashMap<>();
         Map<String, ComposeNode> inactive = new LinkedHashMap<>();
@@ -90,18 +103,21 @@ public final class ComposeLoader {
         }
         active.replaceAll((_, service) -> withConditions(withoutOptional(service, active.keySet())));
         root = root.with("services", root.get("services").withValue(active));
-        return new ComposeProject(name, withoutUnused(root, active, inactive), inactive.keySet(), variables, files);
+        return new ComposeProject(
+                name, defaultName, withoutUnused(root, active, inactive), inactive.keySet(), variables, files);
     }
 
-    private String name(Map<String, String> variables) throws YamlException {
-        String name = input.name().isEmpty() ? variables.getOrDefault(PROJECT_NAME, "") : input.name();
+    private String defaultName(Map<String, String> variables) throws YamlException {
+        String name = variables.getOrDefault(PROJECT_NAME, "");
         for (Mapping document : name.isEmpty() ? documents(input.sources()).reversed() : List.<Mapping>of()) {
             YamlValue given = name.isEmpty() ? document.get("name") : null;
             if (given != null) {
                 try {
                     name = Interpolation.expand(given.asText("name"), variables::get, _ -> {});
                 } catch (IllegalArgumentException e) {
-                    throw given.position().error(String.valueOf(e.getMessage()));
+                    if (input.name().isEmpty()) {
+                        throw given.position().error(String.valueOf(e.getMessage()));
+                    }
                 }
             }
         }

@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
  * The merged Compose files of a stack, without {@code include}, {@code extends}, variable files and inactive services.
  * Relative paths start at the project directory.
  *
+ * @param defaultName the name that the stack has if the command gives none
  * @param inactiveServices the services whose profiles are not active
  */
 public record ComposeProject(
         String name,
+        String defaultName,
         ComposeNode root,
         Set<String> inactiveServices,
         Map<String, String> variables,
@@ -44,6 +46,7 @@ public record ComposeProject(
         });
         return new ComposeProject(
                 name,
+                defaultName,
                 root.with("services", root.get("services").withValue(services)),
                 inactiveServices,
                 variables,

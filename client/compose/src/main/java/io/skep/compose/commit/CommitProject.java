@@ -1,6 +1,5 @@
 package io.skep.compose.commit;
 
-import io.skep.common.JsonView;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,14 +79,6 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
                 var _ = files.resolve(shipment.path());
             } catch (IOException e) {
                 diagnostics.error(shipment.origin(), String.valueOf(e.getMessage()));
-            }
-        }
-        for (StackModel.Data data : stack.data()) {
-            if (data.kind() == StackModel.DataKind.CONFIG
-                    && SopsDecryptor.isEncrypted(Base64.getDecoder().decode(new JsonView(data.spec()).text("Data")))) {
-                diagnostics.note(
-                        data.origin(),
-                        "the file stays encrypted, because other users can read configs; to decrypt it, make it a secret");
             }
         }
         diagnostics.requireNoErrors();

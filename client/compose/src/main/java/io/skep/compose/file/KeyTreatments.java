@@ -1,18 +1,21 @@
 package io.skep.compose.file;
 
+import java.util.function.BiConsumer;
+
 /** Reports the keys that have no effect in a cluster, or are unsupported with any value. */
 public final class KeyTreatments {
     private KeyTreatments() {}
 
-    public static void report(ComposeNode node, Diagnostics diagnostics) {
+    /** @param notes receives the keys that have no effect */
+    public static void report(ComposeNode node, Diagnostics diagnostics, BiConsumer<ComposeNode, String> notes) {
         switch (node.key.treatment) {
             case YES -> {
-                node.items().forEach(item -> report(item, diagnostics));
-                node.members().values().forEach(member -> report(member, diagnostics));
+                node.items().forEach(item -> report(item, diagnostics, notes));
+                node.members().values().forEach(member -> report(member, diagnostics, notes));
             }
             case NOTE -> {
                 if (node.isSet()) {
-                    diagnostics.note(node, "has no effect: " + node.key.text);
+                    notes.accept(node, "has no effect: " + node.key.text);
                 }
             }
             case ERROR -> {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
+import io.skep.compose.ship.StandInFiles;
 import io.skep.compose.spec.StackModel.Data;
 import io.skep.compose.spec.StackModel.DataKind;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ final class DataConverter {
                                 .isFile()) {
                     add(kind, key, object);
                 } else {
-                    scope.diagnostics().note(object, "no service uses it, so it is not created");
+                    scope.remark(object, "no service uses it, so it is not created");
                 }
             });
         }
@@ -183,9 +184,16 @@ final class DataConverter {
     }
 
     private byte[] read(DataKind kind, ComposeNode file, int bytesMax) {
-        return totalBytes > TOTAL_BYTES_MAX
-                ? new byte[0]
-                : counted(file, scope.read(file, file.text(), bytesMax, kind == DataKind.SECRET));
+        if (totalBytes > TOTAL_BYTES_MAX) {
+            return new byte[0];
+        }
+        byte[] content = scope.read(file, file.text(), bytesMax, kind == DataKind.SECRET);
+        if (StandInFiles.isLfsPointer(content)) {
+            scope.diagnostics().note(file, StandInFiles.pointerNote(file.text()));
+        } else if (StandInFiles.isEncrypted(content)) {
+            scope.diagnostics().note(file, StandInFiles.encryptedNote(file.text()));
+        }
+        return counted(file, content);
     }
 
     private byte[] counted(ComposeNode origin, byte[] content) {

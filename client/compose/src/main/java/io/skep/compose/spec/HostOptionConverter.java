@@ -102,7 +102,7 @@ final class HostOptionConverter {
     private void runtime(ComposeNode service) {
         ComposeNode runtime = service.get("runtime");
         if (runtime.text().matches("runc|crun|io\\.containerd\\.runc\\.v2")) {
-            scope.diagnostics().note(runtime, "has no effect: tasks use the default runtime of their node");
+            scope.remark(runtime, "has no effect: tasks use the default runtime of their node");
         } else if (runtime.text().equals("nvidia")) {
             if (labels.containsKey(SkepLabel.GPUS.key()) || devices.stream().anyMatch(name -> name.contains("/gpu="))) {
                 return;

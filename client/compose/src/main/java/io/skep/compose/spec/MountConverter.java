@@ -73,7 +73,7 @@ final class MountConverter {
         String type = mount.get("type").text();
         for (String options : List.of("bind", "volume", "tmpfs")) {
             if (!options.equals(type) && mount.get(options).isSet()) {
-                scope.diagnostics().note(mount.get(options), "has no effect on a mount of type " + type);
+                scope.remark(mount.get(options), "has no effect on a mount of type " + type);
             }
         }
         String target = mount.get("target").text();
@@ -179,7 +179,8 @@ final class MountConverter {
         ComposeNode given = mount.get("bind");
         ProjectFiles files = scope.project().files();
         String path = isRelative(mount) ? files.absolute(source.text()) : source.text();
-        if (isRelative(mount) && ships()) {
+        ProjectFiles.Kind kind = isRelative(mount) ? files.kind(source.text()) : ProjectFiles.Kind.MISSING;
+        if (ships() && (kind.isFile() || kind == ProjectFiles.Kind.DIRECTORY)) {
             scope.diagnostics()
                     .note(
                             source,
@@ -219,15 +220,20 @@ final class MountConverter {
     private Map<String, Object> file(ComposeNode mount) {
         ComposeNode source = mount.get("source");
         String name = RelativeSources.objectName(scope.project().name(), source.text());
-        String note = source.text() + " becomes the config " + name;
-        if (!mount.get("read_only").flag()) {
-            note = ships()
-                    ? source.text() + " stays the read-only config " + name
-                            + ", as it is deployed; to make it writable," + " deploy once with --overwrite "
-                            + ShellWords.quote(source.text())
-                    : note + ", which is read-only";
+        boolean readOnly = mount.get("read_only").flag();
+        if (!readOnly && ships()) {
+            scope.diagnostics()
+                    .note(
+                            source,
+                            source.text() + " stays the read-only config " + name
+                                    + ", as it is deployed; add :ro, or to make it writable, deploy once with --overwrite "
+                                    + ShellWords.quote(source.text()));
+        } else {
+            scope.noteNewObject(
+                    source,
+                    name,
+                    source.text() + " becomes the config " + name + (readOnly ? "" : ", which is read-only"));
         }
-        scope.diagnostics().note(source, note);
         return data.useFile(name, source, mount.get("target").text(), binds == RelativeBinds.SHIP);
     }
 
@@ -238,11 +244,10 @@ final class MountConverter {
         boolean hasFiles = scope.project().files().kind(path) == ProjectFiles.Kind.DIRECTORY;
         String inner = relativeDirectories.higher(path + "/");
         if (ships()) {
-            scope.diagnostics()
-                    .note(
-                            source,
-                            path + " stays the pinned volume " + name + ", as it is deployed"
-                                    + (hasFiles ? shipHint(path) : ""));
+            if (hasFiles) {
+                scope.diagnostics()
+                        .note(source, path + " stays the pinned volume " + name + ", as it is deployed" + shipHint(path));
+            }
         } else if (binds == RelativeBinds.SHIP) {
             scope.diagnostics().error(source, "failed to ship " + path + ": " + DeployedStack.UPGRADE);
         } else if (binds == RelativeBinds.CONFIG) {
@@ -259,9 +264,9 @@ final class MountConverter {
                             path + " contains " + inner + ", which is mounted too, and two volumes"
                                     + " would not share files; use one named volume with volume.subpath");
         } else {
-            scope.diagnostics()
-                    .note(
+            scope.noteNewObject(
                             source,
+                            name,
                             path + " becomes the pinned volume " + name
                                     + (hasFiles ? "; the files in the directory are not copied" : ""));
         }

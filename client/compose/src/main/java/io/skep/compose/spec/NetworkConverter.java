@@ -212,8 +212,7 @@ final class NetworkConverter {
         }
         ComposeNode driver = network.get("driver");
         if (driver.text().equals("bridge")) {
-            scope.diagnostics()
-                    .note(
+            scope.remark(
                             driver,
                             "a new network gets the driver overlay, because a bridge connects only the tasks of one node");
         }
@@ -224,7 +223,7 @@ final class NetworkConverter {
             } else if (HARMLESS_BRIDGE_OPTION
                     .matcher(option.substring(BRIDGE_OPTION.length()) + "=" + value.text())
                     .matches()) {
-                scope.diagnostics().note(value, "has no effect: the network is an overlay, not a bridge");
+                scope.remark(value, "has no effect: the network is an overlay, not a bridge");
             } else {
                 scope.diagnostics()
                         .unsupported(

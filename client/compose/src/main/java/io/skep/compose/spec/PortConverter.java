@@ -40,7 +40,7 @@ final class PortConverter {
     Ports convert(String key, ComposeNode service) {
         if (service.get("network_mode").text().equals("host")) {
             if (service.get("ports").isSet()) {
-                scope.diagnostics().note(service.get("ports"), "has no effect with network_mode: host");
+                scope.remark(service.get("ports"), "has no effect with network_mode: host");
             }
             return new Ports(List.of(), Map.of());
         }
@@ -85,14 +85,13 @@ final class PortConverter {
             scope.diagnostics().error(address, "only TCP and UDP ports can be bound to an address");
         }
         if (port.mode().equals("host")) {
-            scope.diagnostics()
-                    .note(given.get("mode"), "has no effect: a bound port is open on each node that has its address");
+            scope.remark(given.get("mode"), "has no effect: a bound port is open on each node that has its address");
         }
         int published = port.published();
         if (published == 0) {
             int hash = (scope.serviceName(key) + ":" + port.target()).hashCode();
             published = CHOSEN_PORT_MIN + Math.floorMod(hash, PORT_MAX - CHOSEN_PORT_MIN);
-            scope.diagnostics().note(address, "port " + port.target() + " is published as " + published);
+            scope.remark(address, "port " + port.target() + " is published as " + published);
         }
         String host = address.text().contains(":") ? "[" + address.text() + "]" : address.text();
         return host + ":" + published + ":" + port.target() + "/" + port.protocol();

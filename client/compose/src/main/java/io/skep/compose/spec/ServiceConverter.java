@@ -72,8 +72,7 @@ final class ServiceConverter {
         String mode = impliedJob ? "replicated-job" : deploy.get("mode").text();
         boolean job = mode.endsWith("-job");
         if (job && deploy.get("update_config").isPresent()) {
-            scope.diagnostics()
-                    .note(
+            scope.remark(
                             deploy.get("update_config"),
                             "has no effect: the service is a job, which runs again when it changes");
         }
@@ -134,7 +133,7 @@ final class ServiceConverter {
             scope.diagnostics()
                     .error(policy, "invalid value \"" + policy.text() + "\": expected always, missing, never or build");
         } else if (policy.text().matches("daily|weekly|refresh|every_.*")) {
-            scope.diagnostics().note(policy, "the tag is resolved on each deploy, not on a schedule");
+            scope.remark(policy, "the tag is resolved on each deploy, not on a schedule");
         }
     }
 

@@ -170,21 +170,24 @@ final class ShippedMounts {
         } else {
             shipment = add(readOnly ? Kind.READ_ONLY : Kind.PER_TASK, path, mount.get("source"));
             mounts.add(mount(shipment, target, readOnly, fileSubpath(path)));
-            if (!readOnly) {
+            if (!readOnly && !hasCopies(deployedMount(key, mount))) {
                 scope.diagnostics()
                         .note(
                                 mount.get("source"),
                                 "the service has several tasks, so each gets its own copy of " + path
                                         + ", which is discarded with it; to keep the data, use a named volume");
-            } else if (root(path) != null) {
-                scope.diagnostics()
-                        .note(mount.get("source"), "a global service does not see what others write to " + path);
+            } else if (readOnly && root(path) != null) {
+                scope.remark(mount.get("source"), "a global service does not see what others write to " + path);
             }
         }
         if (shipment.kind() != Kind.PER_TASK && !isGlobal(key)) {
             addInnerRoots(key, path, target, readOnly, mounts);
         }
         return mounts;
+    }
+
+    private static boolean hasCopies(JsonView deployed) {
+        return deployed.text("Source").isEmpty() && deployed.has("VolumeOptions", "Labels", SkepLabel.FILES.key());
     }
 
     private void addInnerRoots(
@@ -214,7 +217,7 @@ final class ShippedMounts {
 
     private Shipment writable(String root) {
         ComposeNode origin = rootOrigins.getOrDefault(root, scope.project().root());
-        scope.diagnostics().note(origin, root + " becomes the pinned volume " + name(root));
+        scope.noteNewObject(origin, name(root), root + " becomes the pinned volume " + name(root));
         return add(Kind.WRITABLE, root, origin);
     }
 

@@ -32,7 +32,8 @@ public final class StackConverter {
             ComposeProject given, BindOptions binds, DeployedStack deployed, Diagnostics diagnostics)
             throws ComposeException {
         ComposeProject project = AbsoluteSources.relativized(given, binds, deployed);
-        KeyTreatments.report(project.root(), diagnostics);
+        StackScope scope = new StackScope(project, deployed, diagnostics);
+        KeyTreatments.report(project.root(), diagnostics, scope::remark);
         if (project.services().isEmpty()) {
             diagnostics.error(
                     project.root().get("services"),
@@ -40,7 +41,6 @@ public final class StackConverter {
                             ? "the stack has no services"
                             : "all services have profiles; choose one with --profile");
         }
-        StackScope scope = new StackScope(project, deployed, diagnostics);
         ComposeDependencies dependencies = new ComposeDependencies(scope);
         NetworkConverter networks = new NetworkConverter(scope);
         DataConverter data = new DataConverter(scope);

@@ -13,6 +13,28 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
         return project.name() + "_" + key.replace('.', '-');
     }
 
+    /**
+     * Notes something that needs no decision. Repeated at each deploy it would hide the notes that do, so it is dropped
+     * once its service, or for other keys the stack, is deployed.
+     */
+    void remark(ComposeNode node, String message) {
+        boolean known = !deployed.specs().isEmpty()
+                && project.services().keySet().stream()
+                        .filter(key -> (node.path() + ".").startsWith("services." + key + "."))
+                        .allMatch(key -> deployed.specs().containsKey(serviceName(key)));
+        if (!known) {
+            diagnostics.note(node, message);
+        }
+    }
+
+    /** Notes what a path becomes, unless the stack already uses that volume or config. */
+    void noteNewObject(ComposeNode node, String name, String message) {
+        if (deployed.mounts().noneMatch(mount -> mount.text("Source").equals(name))
+                && deployed.configs().noneMatch(config -> config.text("ConfigName").equals(name))) {
+            diagnostics.note(node, message);
+        }
+    }
+
     /** Returns the name of a network, volume, secret or config. */
     String name(String section, String key) {
         ComposeNode object = project.root().get(section).get(key);
@@ -41,7 +63,7 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
         }
         object.members().forEach((key, value) -> {
             if (!key.equals("external") && !key.equals("name")) {
-                diagnostics.note(value, "has no effect on an external object");
+                remark(value, "has no effect on an external object");
             }
         });
         return true;

@@ -199,6 +199,38 @@ class ShippedMountsTest {
         }
     }
 
+    @Test
+    void aRedeployNotesOnlyWhatIsNewOrNeedsADecision() throws IOException {
+        String first = "a: {volumes: ['./data:/d:Z', './conf/app.ini:/i:ro'], expose: [80], networks: [n]},"
+                + " b: {volumes: [./scratch:/s], scale: 2}";
+        DeployedStack deployed = new DeployedStack(specs(withNetwork(first, DeployedStack.NONE, diagnostics)), true, Set.of());
+        assertThat(diagnostics.all()).hasSize(6);
+
+        Diagnostics unchanged = new Diagnostics();
+        withNetwork(first, deployed, unchanged);
+        assertThat(unchanged.all()).isEmpty();
+
+        Diagnostics changed = new Diagnostics();
+        withNetwork(
+                first.replace("./scratch:/s", "./scratch:/s, ./more:/m").replace("expose", "user: $UNSET, expose")
+                        + ", a.b: {volumes: [./new:/n], expose: [80]}",
+                deployed,
+                changed);
+        assertThat(changed.all())
+                .map(note -> note.key())
+                .containsExactlyInAnyOrder(
+                        "services.a.user",
+                        "services.b.volumes.source",
+                        "services.a.b.expose",
+                        "services.a.b.volumes.source");
+    }
+
+    private static StackModel withNetwork(String services, DeployedStack deployed, Diagnostics found)
+            throws IOException {
+        String yaml = yaml(services) + "\nnetworks: {n: {driver: bridge}}";
+        return StackConverter.convert(TestProjects.load(yaml, found, "conf/app.ini", "x"), SHIP, deployed, found);
+    }
+
     private DeployedStack deployed(String services, RelativeBinds binds) throws IOException {
         return new DeployedStack(
                 specs(convert(services, new BindOptions(binds, Set.of()), DeployedStack.NONE)), true, Set.of());

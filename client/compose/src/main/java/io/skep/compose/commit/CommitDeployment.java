@@ -90,6 +90,7 @@ final class CommitDeployment {
                 request.stack(),
                 request.checkout(),
                 request.path(),
+                request.composeFiles(),
                 envFile,
                 new SopsDecryptor(request.ageKeys(), redactor::add),
                 diagnostics);

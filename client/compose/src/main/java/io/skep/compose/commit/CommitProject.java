@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
@@ -21,35 +22,53 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** The Compose project in a checkout. Nothing in it comes from this node's other files or its environment. */
 record CommitProject(ComposeProject project, CheckoutFiles files) {
-    private static final List<String> DEFAULT_FILES =
-            List.of("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml");
     private static final String ENV_FILE = "--env-file";
 
     /**
      * Reads the project.
      *
      * @param path a directory or a Compose file in the checkout
+     * @param composeFiles relative to that directory; without any, {@code COMPOSE_FILE} or the defaults apply
      * @param envFile variables that override those of the project's {@code .env}
      */
     static CommitProject load(
-            String stack, Path checkout, String path, byte[] envFile, SopsDecryptor sops, Diagnostics diagnostics)
+            String stack,
+            Path checkout,
+            String path,
+            List<String> composeFiles,
+            byte[] envFile,
+            SopsDecryptor sops,
+            Diagnostics diagnostics)
             throws IOException {
-        CheckoutFiles repository = new CheckoutFiles(checkout, ".", sops);
-        boolean named = Files.isRegularFile(repository.resolve(path));
-        String relative = ProjectPaths.resolve(".", path);
-        CheckoutFiles files = new CheckoutFiles(checkout, named ? repository.directoryOf(relative) : relative, sops);
-        List<ComposeSource> sources = new ArrayList<>();
-        for (String file : named ? List.of(relative.substring(relative.lastIndexOf('/') + 1)) : defaultFiles(files)) {
-            sources.add(new ComposeSource(files.describe(file), files.readDecrypted(file)));
-        }
         Map<String, String> environment = new HashMap<>(ComposeLoader.parseVariables(
                 new ComposeSource(ENV_FILE, sops.decrypt(ENV_FILE, envFile)), diagnostics));
         // Unset, it would turn the common ${PWD}/data into a path on the nodes.
         environment.putIfAbsent("PWD", ".");
+        CheckoutFiles repository = new CheckoutFiles(checkout, ".", sops);
+        String relative = ProjectPaths.resolve(".", path);
+        List<String> paths = new ArrayList<>();
+        String directory = relative;
+        if (Files.isRegularFile(repository.resolve(path))) {
+            paths.add(relative);
+            directory = repository.directoryOf(relative);
+        }
+        List<String> names = composeFiles;
+        if (paths.isEmpty() && names.isEmpty()) {
+            CheckoutFiles start = new CheckoutFiles(checkout, directory, sops);
+            environment = ComposeFiles.variables(start, List.of(), environment, diagnostics);
+            names = unnamedFiles(start, environment);
+        }
+        for (String name : names) {
+            paths.add(ProjectPaths.resolve(directory, name));
+        }
+        List<ComposeSource> sources = new ArrayList<>();
+        for (String file : paths) {
+            sources.add(new ComposeSource(repository.describe(file), repository.readDecrypted(file)));
+        }
+        CheckoutFiles files = new CheckoutFiles(checkout, repository.directoryOf(paths.getFirst()), sops);
         return new CommitProject(
                 ComposeLoader.load(
                         new ComposeInput(stack, sources, files, List.of(), environment, Set.of(), Set.of()),
@@ -57,17 +76,16 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
                 files);
     }
 
-    private static List<String> defaultFiles(CheckoutFiles files) throws IOException {
-        if (DEFAULT_FILES.stream().noneMatch(file -> files.kind(file).isFile())) {
-            throw new IOException("the commit has no compose.yaml or docker-compose.yml in \"" + files.describe(".")
+    private static List<String> unnamedFiles(CheckoutFiles directory, Map<String, String> variables)
+            throws IOException {
+        List<String> listed = ComposeFiles.listed(variables, ":");
+        ComposeFiles.requireListed(directory, listed);
+        List<String> names = listed.isEmpty() ? ComposeFiles.defaults(directory) : listed;
+        if (names.isEmpty()) {
+            throw new IOException("the commit has no compose.yaml or docker-compose.yml in \"" + directory.describe(".")
                     + "\"; add one, or follow the stack with another --path");
         }
-        return Stream.of(".", ".override.")
-                .flatMap(infix -> DEFAULT_FILES.stream()
-                        .map(file -> file.replace(".", infix))
-                        .filter(file -> files.kind(file).isFile())
-                        .limit(1))
-                .toList();
+        return names;
     }
 
     /** Converts the project, and checks the paths that the deployment opens by itself. */

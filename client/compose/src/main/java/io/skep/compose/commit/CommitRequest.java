@@ -29,6 +29,7 @@ record CommitRequest(
         String commit,
         Path checkout,
         String path,
+        List<String> composeFiles,
         boolean safe,
         boolean mayLeaveData,
 
@@ -46,6 +47,7 @@ record CommitRequest(
                 json.text("Commit"),
                 checkout(json.text("Checkout")),
                 json.text("Path"),
+                json.strings("ComposeFiles"),
                 json.flag("Safe"),
                 json.flag("MayLeaveData"),
                 seconds == 0 ? StackDeployer.TIMEOUT_DEFAULT : Duration.ofSeconds(seconds),

@@ -6,7 +6,7 @@ import java.util.function.BiConsumer;
 public final class KeyTreatments {
     private KeyTreatments() {}
 
-    /** @param notes receives the keys that have no effect */
+    /** Passes the keys that have no effect to {@code notes}. */
     public static void report(ComposeNode node, Diagnostics diagnostics, BiConsumer<ComposeNode, String> notes) {
         switch (node.key.treatment) {
             case YES -> {

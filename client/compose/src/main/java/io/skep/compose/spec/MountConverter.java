@@ -246,7 +246,9 @@ final class MountConverter {
         if (ships()) {
             if (hasFiles) {
                 scope.diagnostics()
-                        .note(source, path + " stays the pinned volume " + name + ", as it is deployed" + shipHint(path));
+                        .note(
+                                source,
+                                path + " stays the pinned volume " + name + ", as it is deployed" + shipHint(path));
             }
         } else if (binds == RelativeBinds.SHIP) {
             scope.diagnostics().error(source, "failed to ship " + path + ": " + DeployedStack.UPGRADE);
@@ -265,10 +267,10 @@ final class MountConverter {
                                     + " would not share files; use one named volume with volume.subpath");
         } else {
             scope.noteNewObject(
-                            source,
-                            name,
-                            path + " becomes the pinned volume " + name
-                                    + (hasFiles ? "; the files in the directory are not copied" : ""));
+                    source,
+                    name,
+                    path + " becomes the pinned volume " + name
+                            + (hasFiles ? "; the files in the directory are not copied" : ""));
         }
         Map<String, String> labels =
                 Map.of(StackModel.NAMESPACE, scope.project().name(), SkepLabel.VOLUME.key(), "pinned");

@@ -213,8 +213,8 @@ final class NetworkConverter {
         ComposeNode driver = network.get("driver");
         if (driver.text().equals("bridge")) {
             scope.remark(
-                            driver,
-                            "a new network gets the driver overlay, because a bridge connects only the tasks of one node");
+                    driver,
+                    "a new network gets the driver overlay, because a bridge connects only the tasks of one node");
         }
         Map<String, String> options = new LinkedHashMap<>();
         network.get("driver_opts").members().forEach((option, value) -> {

@@ -73,8 +73,8 @@ final class ServiceConverter {
         boolean job = mode.endsWith("-job");
         if (job && deploy.get("update_config").isPresent()) {
             scope.remark(
-                            deploy.get("update_config"),
-                            "has no effect: the service is a job, which runs again when it changes");
+                    deploy.get("update_config"),
+                    "has no effect: the service is a job, which runs again when it changes");
         }
         ComposeNode logging = service.get("logging");
         SpecFields task = new SpecFields()

@@ -30,7 +30,8 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
     /** Notes what a path becomes, unless the stack already uses that volume or config. */
     void noteNewObject(ComposeNode node, String name, String message) {
         if (deployed.mounts().noneMatch(mount -> mount.text("Source").equals(name))
-                && deployed.configs().noneMatch(config -> config.text("ConfigName").equals(name))) {
+                && deployed.configs()
+                        .noneMatch(config -> config.text("ConfigName").equals(name))) {
             diagnostics.note(node, message);
         }
     }

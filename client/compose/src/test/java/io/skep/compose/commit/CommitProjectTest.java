@@ -132,6 +132,63 @@ class CommitProjectTest {
         assertThat(digests).doesNotHaveDuplicates();
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            app           | ''                                                         | ''                 | ''                | base dev
+            app           | COMPOSE_FILE=compose.yaml:prod.yaml                        | ''                 | ''                | base prod
+            app           | COMPOSE_FILE=compose.yaml                                  | COMPOSE_FILE=b.yml | ''                | b
+            app           | 'COMPOSE_PATH_SEPARATOR=;\\r\\nCOMPOSE_FILE=b.yml;prod.yaml' | ''                 | ''                | b prod
+            app           | COMPOSE_FILE=b.yml                                         | ''                 | prod.yaml b.yml   | prod b
+            app/prod.yaml | COMPOSE_FILE=b.yml                                         | ''                 | ''                | prod
+            app/prod.yaml | ''                                                         | ''                 | b.yml             | prod b
+            ''            | ''                                                         | ''                 | app/b.yml         | b
+            """)
+    void choosesTheFiles(String path, String dotEnv, String variables, String files, String services)
+            throws IOException {
+        write("checkout/app/.env", dotEnv.translateEscapes());
+        write("checkout/app/compose.yaml", "services: {base: {image: a}}");
+        write("checkout/app/compose.override.yaml", "services: {dev: {image: a}}");
+        write("checkout/app/prod.yaml", "services: {prod: {image: a}}");
+        write("checkout/app/b.yml", "services: {b: {image: a}}");
+
+        CommitProject project =
+                load(path, variables, diagnostics, files.isEmpty() ? new String[0] : files.split(" ", -1));
+
+        assertThat(project.project().services()).containsOnlyKeys(services.split(" ", -1));
+        assertThat(project.files().describe("./conf")).isEqualTo("app/conf");
+    }
+
+    @Test
+    void theFirstListedFileSetsTheProjectDirectory() throws IOException {
+        write("checkout/.env", "COMPOSE_FILE=app/a.yaml\nA=outer");
+        write("checkout/app/.env", "A=inner\nB=inner");
+        write("checkout/app/a.yaml", "services: {web: {image: $A-$B}}");
+
+        CommitProject project = load("", "", diagnostics);
+
+        assertThat(project.project()
+                        .root()
+                        .get("services")
+                        .get("web")
+                        .get("image")
+                        .text())
+                .isEqualTo("outer-inner");
+        assertThat(project.files().describe("./conf")).isEqualTo("app/conf");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ../../private/file | leads outside the repository
+            absolute/file      | leads outside the repository
+            /etc/hostname      | leads outside the repository
+            a.yaml             | COMPOSE_FILE names app/a.yaml, which does not exist; correct the variable
+            a.yaml;b.yaml      | set COMPOSE_PATH_SEPARATOR
+            """)
+    void rejectsAListedFileThatTheCommitLacks(String value, String message) {
+        assertThatThrownBy(() -> load("app", "COMPOSE_FILE=" + value, diagnostics))
+                .hasMessageContaining(message);
+    }
+
     private String digest(String rest, String platform) throws IOException {
         return Objects.requireNonNull(read(rest).get("shop_web")).digest(List.of(platform));
     }
@@ -144,11 +201,12 @@ class CommitProjectTest {
         return project.builds(project.convert(DeployedStack.NONE, found), found);
     }
 
-    private CommitProject load(String path, String variables, Diagnostics found) throws IOException {
+    private CommitProject load(String path, String variables, Diagnostics found, String... files) throws IOException {
         return CommitProject.load(
                 "shop",
                 host.resolve("checkout"),
                 path,
+                List.of(files),
                 variables.getBytes(UTF_8),
                 new SopsDecryptor(List.of(), _ -> {}),
                 found);

@@ -203,7 +203,8 @@ class ShippedMountsTest {
     void aRedeployNotesOnlyWhatIsNewOrNeedsADecision() throws IOException {
         String first = "a: {volumes: ['./data:/d:Z', './conf/app.ini:/i:ro'], expose: [80], networks: [n]},"
                 + " b: {volumes: [./scratch:/s], scale: 2}";
-        DeployedStack deployed = new DeployedStack(specs(withNetwork(first, DeployedStack.NONE, diagnostics)), true, Set.of());
+        DeployedStack deployed =
+                new DeployedStack(specs(withNetwork(first, DeployedStack.NONE, diagnostics)), true, Set.of());
         assertThat(diagnostics.all()).hasSize(6);
 
         Diagnostics unchanged = new Diagnostics();

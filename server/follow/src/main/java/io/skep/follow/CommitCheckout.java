@@ -61,7 +61,17 @@ final class CommitCheckout {
 
     /** Writes the commit to {@link #files}, and returns its subject. */
     String checkOut(String commit) throws IOException, InterruptedException {
-        fetch(git.url(), commit);
+        initialize(commit);
+        try {
+            fetch(git.url(), commit);
+        } catch (IOException e) {
+            // Version 0 of the protocol, which ssh servers often speak, offers an annotated tag but not its commit.
+            if (git.tag().isEmpty()
+                    || !String.valueOf(e.getMessage()).matches(".*(unadvertised object|not our ref).*")) {
+                throw e;
+            }
+            fetch(git.url(), git.tag());
+        }
         String subject = git.text(repository, "log", "-1", "--format=%<(" + SUBJECT_COLUMNS + ",trunc)%s", commit)
                 .strip();
         extract(git.url(), commit, Files.createDirectory(files));
@@ -72,7 +82,7 @@ final class CommitCheckout {
                 .collect(Collectors.joining()));
     }
 
-    private void fetch(GitUrl url, String commit) throws IOException, InterruptedException {
+    private void initialize(String commit) throws IOException, InterruptedException {
         var _ = git.text(
                 repository,
                 "init",
@@ -84,6 +94,9 @@ final class CommitCheckout {
         Files.writeString(
                 Files.createDirectory(repository.resolve("info")).resolve("attributes"),
                 "* -ident -working-tree-encoding\n");
+    }
+
+    private void fetch(GitUrl url, String revision) throws IOException, InterruptedException {
         try {
             git.run(
                     repository,
@@ -96,7 +109,7 @@ final class CommitCheckout {
                     "--no-recurse-submodules",
                     "--",
                     url.toString(),
-                    commit);
+                    revision);
         } catch (IOException e) {
             try (Stream<Path> full = Files.find(
                     repository, DEPTH_MAX, (_, file) -> file.isRegularFile() && file.size() >= limits.bytes())) {
@@ -132,6 +145,7 @@ final class CommitCheckout {
             }
             GitUrl resolved = resolve(name, url, urls.get(submodule.getKey()));
             try {
+                initialize(submodule.getValue());
                 fetch(resolved, submodule.getValue());
             } catch (RejectedCommitException e) {
                 throw e;
@@ -154,6 +168,9 @@ final class CommitCheckout {
         }
         if (url.transport() == GitUrl.Transport.FILE) {
             throw new RejectedCommitException(name + " would read a manager's files; use HTTPS or ssh");
+        }
+        if (url.transport() == GitUrl.Transport.HTTP && git.url().transport() != GitUrl.Transport.HTTP) {
+            throw new RejectedCommitException(name + " uses plain HTTP, and the repository does not; use HTTPS or ssh");
         }
         if (url.transport() == GitUrl.Transport.SSH && !git.hasSshKey()) {
             throw new RejectedCommitException(

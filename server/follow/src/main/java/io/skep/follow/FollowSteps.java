@@ -3,10 +3,13 @@ package io.skep.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.control.follow.FollowedStacks;
+import io.skep.control.follow.GitUrl;
+import io.skep.control.follow.HostedRepository;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.manager.ClusterAccess;
+import io.skep.store.Consensus.Member;
 import io.skep.wire.Command;
 import io.skep.wire.FollowReport;
 import io.skep.wire.FollowSettings;
@@ -53,7 +56,7 @@ final class FollowSteps implements FollowScheduler.Steps {
     public void poll(GitSource source, List<FollowedStack> stacks) throws InterruptedException {
         String head = "";
         String error = "";
-        try (GitClient git = GitClient.open(source, runtime, POLL_TIMEOUT)) {
+        try (GitClient git = open(source, POLL_TIMEOUT)) {
             head = git.head();
         } catch (IOException e) {
             error = String.valueOf(e.getMessage());
@@ -75,7 +78,7 @@ final class FollowSteps implements FollowScheduler.Steps {
                         "the deployment was interrupted " + ATTEMPTS_MAX + " times; check the managers' logs");
             }
             CommitCheckout checkout;
-            try (GitClient git = GitClient.open(stack.getSettings().getSource(), runtime, CHECKOUT_TIMEOUT)) {
+            try (GitClient git = open(stack.getSettings().getSource(), CHECKOUT_TIMEOUT)) {
                 checkout = new CommitCheckout(git, directory.path(), CommitCheckout.Limits.DEFAULT);
                 report.setStarted(checkout.checkOut(deployment.getCommit()));
             }
@@ -111,6 +114,16 @@ final class FollowSteps implements FollowScheduler.Steps {
                     FollowedStacks.abbreviate(deployment.getCommit()),
                     stack.getId());
         }
+    }
+
+    private GitClient open(GitSource source, Duration timeout) throws IOException {
+        String leaderId = cluster.members().stream()
+                .filter(Member::leader)
+                .map(Member::nodeId)
+                .findFirst()
+                .orElse("");
+        HostedRepository hosted = HostedRepository.find(cluster.localState(), GitUrl.parse(source.getUrl()), leaderId);
+        return GitClient.open(source, hosted, runtime, timeout);
     }
 
     private DeployerProcess.Outcome run(FollowedStack stack, GitDeployment deployment, Path files)

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.common.ControlCharacters;
 import io.skep.common.GoDuration;
 import io.skep.control.follow.GitUrl;
+import io.skep.control.follow.HostedRepository;
 import io.skep.linux.SearchPath;
 import io.skep.wire.GitSource;
 import java.io.Closeable;
@@ -17,10 +18,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the system's git with one source's credentials, and with none of the host's git or ssh configuration, keys or
@@ -36,6 +41,9 @@ final class GitClient implements Closeable {
     private static final long MEMORY_BYTES_MAX = 1L << 30;
     private static final int ERROR_BYTES_MAX = 1000;
     private static final int TIMED_OUT = 124;
+    private static final int SSH_PORT = 22;
+    private static final String BRANCHES = "refs/heads/";
+    private static final String TAGS = "refs/tags/";
     private static final Path DEBIAN_CA_BUNDLE = Path.of("/etc/ssl/certs/ca-certificates.crt");
     private static final Pattern REFERENCE = Pattern.compile("([0-9a-f]{40}|[0-9a-f]{64})\t(.*)");
     private static final String GIT_CONFIG = """
@@ -72,12 +80,14 @@ final class GitClient implements Closeable {
             """;
 
     private final GitSource source;
+    private final @Nullable HostedRepository hosted;
     private final ScratchDirectory home;
     private final Duration timeout;
     private final long startNanos = System.nanoTime();
 
-    private GitClient(GitSource source, ScratchDirectory home, Duration timeout) {
+    private GitClient(GitSource source, @Nullable HostedRepository hosted, ScratchDirectory home, Duration timeout) {
         this.source = source;
+        this.hosted = hosted;
         this.home = home;
         this.timeout = timeout;
     }
@@ -85,11 +95,13 @@ final class GitClient implements Closeable {
     /**
      * Writes the configuration and credentials, which {@link #close} deletes.
      *
+     * @param hosted null unless the server runs in this cluster
      * @param runtime a directory in memory
      * @param timeout for all commands together
      */
-    static GitClient open(GitSource source, Path runtime, Duration timeout) throws IOException {
-        GitClient git = new GitClient(source, ScratchDirectory.in(runtime), timeout);
+    static GitClient open(GitSource source, @Nullable HostedRepository hosted, Path runtime, Duration timeout)
+            throws IOException {
+        GitClient git = new GitClient(source, hosted, ScratchDirectory.in(runtime), timeout);
         try {
             git.configure();
             return git;
@@ -100,7 +112,7 @@ final class GitClient implements Closeable {
     }
 
     private void configure() throws IOException {
-        write(".gitconfig", GIT_CONFIG);
+        write(".gitconfig", GIT_CONFIG + httpConfig());
         if (!source.getToken().isEmpty()) {
             // git sends these only to this server, whatever a redirect or submodule names.
             String user = source.getUsername().isEmpty() ? "x-access-token" : source.getUsername();
@@ -108,18 +120,58 @@ final class GitClient implements Closeable {
                     ".git-credentials",
                     url().server().replace("://", "://" + encode(user) + ":" + encode(source.getToken()) + "@"));
         }
-        if (!source.getCaCertificate().isEmpty()) {
-            write("ca.pem", source.getCaCertificate());
+        String authorities = authorities();
+        if (!authorities.isEmpty()) {
+            write("ca.pem", authorities);
         }
         if (!source.getSshKey().isEmpty()) {
             var _ = program("ssh", "openssh-client");
             write(
                     "ssh_config",
-                    SSH_CONFIG.replace("@HOME@", home.path().toString().replace("%", "%%")));
+                    SSH_CONFIG.replace("@HOME@", home.path().toString().replace("%", "%%")) + sshHost());
             write("key", source.getSshKey());
             // A server's .pub file has no host name.
             write("known_hosts", source.getSshKnownHosts().replaceAll("(?m)^(?=[\\w@.-]+ AAAA)", "* "));
         }
+    }
+
+    private String httpConfig() {
+        StringBuilder config = new StringBuilder("[http]\n");
+        GitUrl url = url();
+        if (url.transport() == GitUrl.Transport.HTTP) {
+            // A redirect could make the leader request any URL of its host or LAN.
+            config.append("followRedirects = false\n");
+        }
+        if (hosted != null) {
+            config.append("curloptResolve = " + url.host() + ":" + url.port() + ":")
+                    .append(hosted.addresses().stream()
+                            .map(address -> address.contains(":") ? "[" + address + "]" : address)
+                            .collect(Collectors.joining(",")));
+        }
+        return config.toString();
+    }
+
+    /** The alias is the name that {@code ssh-keyscan} prints. */
+    private String sshHost() {
+        GitUrl url = url();
+        return hosted == null || url.transport() != GitUrl.Transport.SSH
+                ? ""
+                : "Match host " + url.host() + "\nHostName "
+                        + hosted.addresses().getFirst() + "\nHostKeyAlias "
+                        + (url.port() == SSH_PORT ? url.host() : "[" + url.host() + "]:" + url.port());
+    }
+
+    /** Returns the CA certificates to trust in PEM; empty for those of the host. */
+    private String authorities() throws IOException {
+        String given = source.getCaCertificate();
+        if (hosted == null || hosted.rootCertificate().isEmpty()) {
+            return given;
+        }
+        // Submodules may be on other servers.
+        String others = given.isEmpty() && Files.exists(DEBIAN_CA_BUNDLE)
+                ? new String(Files.readAllBytes(DEBIAN_CA_BUNDLE), UTF_8)
+                : given;
+        return hosted.rootCertificate().strip() + "\n" + others;
     }
 
     private static String encode(String text) {
@@ -141,27 +193,41 @@ final class GitClient implements Closeable {
         return !source.getSshKey().isEmpty();
     }
 
-    /** Returns the commit at the tip of the branch. */
+    /** Returns the commit at the tip of the branch, or else that of the tag, as {@code git clone --branch} does. */
     String head() throws IOException, InterruptedException {
-        String branch = source.getBranch();
-        String name = branch.isEmpty() ? "HEAD" : "refs/heads/" + branch;
+        String name = source.getBranch();
+        if (name.isEmpty()) {
+            return find("--quiet", "HEAD")
+                    .orElseThrow(() -> new IOException(
+                            "the repository has no default branch; push a commit, or name a branch with --branch"));
+        }
         // With --heads, the server omits its tags and pull requests.
-        return text(
-                        home.path().resolve("none"),
-                        "ls-remote",
-                        branch.isEmpty() ? "--quiet" : "--heads",
-                        "--",
-                        source.getUrl(),
-                        name)
+        Optional<String> commit = name.startsWith(TAGS) ? Optional.empty() : find("--heads", qualified(BRANCHES, name));
+        if (commit.isEmpty() && !name.startsWith(BRANCHES)) {
+            commit = find("--tags", tag());
+        }
+        return commit.orElseThrow(() -> new IOException("the repository has no branch or tag " + name));
+    }
+
+    /** Returns the reference that the source names if that is a tag; empty for the default branch. */
+    String tag() {
+        return source.getBranch().isEmpty() ? "" : qualified(TAGS, source.getBranch());
+    }
+
+    private static String qualified(String prefix, String name) {
+        return name.startsWith(prefix) ? name : prefix + name;
+    }
+
+    private Optional<String> find(String option, String reference) throws IOException, InterruptedException {
+        // An annotated tag is an object of its own, and is listed again with its commit.
+        String peeled = reference + "^{}";
+        Map<String, String> objects = text(
+                        home.path().resolve("none"), "ls-remote", option, "--", source.getUrl(), reference, peeled)
                 .lines()
                 .map(REFERENCE::matcher)
-                .filter(line -> line.matches() && line.group(2).equals(name))
-                .map(line -> line.group(1))
-                .findFirst()
-                .orElseThrow(() -> new IOException(
-                        branch.isEmpty()
-                                ? "the repository has no default branch; push a commit, or name a branch with --branch"
-                                : "the repository has no branch " + branch));
+                .filter(Matcher::matches)
+                .collect(Collectors.toMap(line -> line.group(2), line -> line.group(1), (first, _) -> first));
+        return Optional.ofNullable(objects.getOrDefault(peeled, objects.get(reference)));
     }
 
     /** Runs a command, and returns its output. */
@@ -226,10 +292,9 @@ final class GitClient implements Closeable {
         environment.put("GIT_TERMINAL_PROMPT", "0");
         environment.put(
                 "GIT_ALLOW_PROTOCOL",
-                "https" + (hasSshKey() ? ":ssh" : "") + (url().transport() == GitUrl.Transport.FILE ? ":file" : ""));
-        Path bundle = source.getCaCertificate().isEmpty()
-                ? DEBIAN_CA_BUNDLE
-                : home.path().resolve("ca.pem");
+                "https:" + url().transport().name().toLowerCase(Locale.ROOT) + (hasSshKey() ? ":ssh" : ""));
+        Path own = home.path().resolve("ca.pem");
+        Path bundle = Files.exists(own) ? own : DEBIAN_CA_BUNDLE;
         if (Files.exists(bundle)) {
             environment.put("GIT_SSL_CAINFO", bundle.toString());
             // Otherwise libcurl also loads each file in the host's CA directory, which doubles the cost of a poll.
@@ -247,6 +312,10 @@ final class GitClient implements Closeable {
         }
         if (text.contains("could not read Username")) {
             return "the server requires a login, or the repository does not exist; check the URL and --token-file";
+        }
+        if (text.contains("returned error: 30") && url().transport() == GitUrl.Transport.HTTP) {
+            return "the server redirects, which is not followed over plain HTTP; use the final URL, which may start"
+                    + " with https:// or end in .git";
         }
         if (text.contains("Host key verification failed") || text.contains("HOST IDENTIFICATION HAS CHANGED")) {
             return "the server's host key is not the stored one; verify it, and pass it with --ssh-known-hosts";

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.control.follow.HostedRepository;
 import io.skep.wire.GitSource;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CommitCheckoutTest {
     private static final String ADDRESS = "127.0.41.3";
     private static final String HTTPS = "https://" + ADDRESS + ":9443/";
+    private static final String HTTP = "http://" + ADDRESS + ":9081/";
     private static final CommitCheckout.Limits LIMITS = new CommitCheckout.Limits(1 << 20, 20, 2);
 
     @TempDir
@@ -86,12 +89,66 @@ class CommitCheckoutTest {
     }
 
     @Test
+    void followsTagsAndPrefersABranchOfTheSameName() throws Exception {
+        commit("tagged", "echo zero >file");
+        commit("tagged", """
+                git tag light
+                git tag main
+                echo one >file
+                """);
+        commit("tagged", """
+                git -c user.name=test -c user.email=test@example.org tag -m Release v1.0
+                echo two >file
+                """);
+        for (GitSource.Builder source : List.of(https("tagged"), ssh("tagged"))) {
+            for (Map.Entry<String, String> expected : Map.of(
+                            "light", "zero", "refs/tags/main", "zero", "v1.0", "one", "main", "two")
+                    .entrySet()) {
+                assertThat(checkOut(source.setBranch(expected.getKey())).resolve("file"))
+                        .hasContent(expected.getValue());
+            }
+        }
+        assertUnreachable(https("tagged").setBranch("refs/heads/v1.0"), "no branch or tag refs/heads/v1.0");
+    }
+
+    @Test
+    void readsOverPlainHttpWithoutFollowingARedirect() throws Exception {
+        commit("lib", "echo library >file");
+        commit("plain", "submodule lib ../lib");
+        GitSource.Builder source = https("plain").setUrl(HTTP + "plain").setAllowHttpToken(true);
+        assertThat(checkOut(source).resolve("lib/file")).hasContent("library");
+        assertUnreachable(source.setUrl(HTTP + "moved/plain"), "the server redirects");
+        assertUnreachable(source.setUrl(HTTP + "plain").clearToken(), "requires a login");
+    }
+
+    @Test
+    void reachesAServerOfTheClusterByItsNameAndTrustsThePrivateCa() throws Exception {
+        commit("hosted", "echo content >file");
+        // Without the addresses, this name would lead to 127.0.0.1, where the server does not listen.
+        GitSource.Builder source =
+                https("hosted").setUrl("https://Git.localhost:9443/hosted").clearCaCertificate();
+        // Nothing listens on the first, as on a node whose proxy has failed.
+        List<String> addresses = List.of("127.0.41.4", ADDRESS);
+        assertThat(checkOut(source, new HostedRepository(addresses, read("ca.pem")))
+                        .resolve("file"))
+                .hasContent("content");
+        assertThatThrownBy(() -> checkOut(source, new HostedRepository(addresses, "")))
+                .hasMessageContaining("certificate");
+
+        GitSource.Builder overSsh = ssh("hosted")
+                .setUrl(ssh("hosted").getUrl().replace(ADDRESS, "Git.localhost"))
+                .setSshKnownHosts(read("known_hosts").replace(ADDRESS, "git.localhost"));
+        assertThat(checkOut(overSsh, new HostedRepository(List.of(ADDRESS), "")).resolve("file"))
+                .hasContent("content");
+    }
+
+    @Test
     void namesTheCauseOfAFailedPoll() throws Exception {
         commit("private", "touch file");
         assertUnreachable(https("private").clearToken(), "requires a login");
         assertUnreachable(https("private").setToken("wrong"), "Authentication failed");
         assertUnreachable(https("private").clearCaCertificate(), "certificate");
-        assertUnreachable(https("private").setBranch("other"), "no branch other");
+        assertUnreachable(https("private").setBranch("other"), "no branch or tag other");
         assertUnreachable(ssh("private").setSshKnownHosts(read("key.pub")), "host key is not the stored one");
         assertUnreachable(ssh("private").setSshKey(read("host")), "rejected the deploy key");
     }
@@ -105,7 +162,9 @@ class CommitCheckoutTest {
                 served.resolve("lib").toString(),
                 "invalid repository URL",
                 ssh("lib").getUrl(),
-                "uses ssh");
+                "uses ssh",
+                HTTP + "lib",
+                "uses plain HTTP");
         for (Map.Entry<String, String> cause : causes.entrySet()) {
             commit("confined", "submodule lib " + cause.getKey());
             assertRejected(https("confined"), cause.getValue());
@@ -123,7 +182,7 @@ class CommitCheckoutTest {
 
     @Test
     void inheritsNoConfigurationOrEnvironment() throws Exception {
-        try (GitClient git = GitClient.open(https("app").build(), scratch, Duration.ofMinutes(2))) {
+        try (GitClient git = GitClient.open(https("app").build(), null, scratch, Duration.ofMinutes(2))) {
             Path none = scratch.resolve("none");
             assertThat(git.text(none, "config", "--list", "--show-origin", "--name-only")
                             .lines())
@@ -144,6 +203,7 @@ class CommitCheckoutTest {
                         GitSource.newBuilder()
                                 .setUrl("https://" + ADDRESS + ":" + silent.getLocalPort() + "/a")
                                 .build(),
+                        null,
                         scratch,
                         Duration.ofSeconds(1))) {
             assertThatThrownBy(git::head).hasMessage("git timed out after 1s");
@@ -163,7 +223,13 @@ class CommitCheckoutTest {
     }
 
     private Path checkOut(GitSource.Builder source) throws IOException, InterruptedException {
-        try (GitClient git = GitClient.open(source.build(), scratch.resolve("run time"), Duration.ofMinutes(2))) {
+        return checkOut(source, null);
+    }
+
+    private Path checkOut(GitSource.Builder source, @Nullable HostedRepository hosted)
+            throws IOException, InterruptedException {
+        try (GitClient git =
+                GitClient.open(source.build(), hosted, scratch.resolve("run time"), Duration.ofMinutes(2))) {
             CommitCheckout checkout =
                     new CommitCheckout(git, ScratchDirectory.in(scratch).path(), LIMITS);
             assertThat(checkout.checkOut(git.head())).isEqualTo("Change it");

@@ -44,13 +44,13 @@ final class StackFollowCommand implements Callable<Integer> {
             index = "1",
             paramLabel = "URL",
             description =
-                    "Repository: https://HOST/PATH, ssh://USER@HOST/PATH, USER@HOST:PATH, or file:///PATH on the managers")
+                    "Repository: http[s]://HOST/PATH, ssh://USER@HOST/PATH, USER@HOST:PATH, or file:///PATH on the managers")
     private String url = "";
 
     @Option(
             names = "--branch",
             paramLabel = "BRANCH",
-            description = "Branch to follow (default: the repository's default branch)")
+            description = "Branch or tag to follow (default: the repository's default branch)")
     private String branch = "";
 
     @Option(
@@ -84,6 +84,9 @@ final class StackFollowCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "File with an access token or password for HTTPS")
     private @Nullable Path token;
+
+    @Option(names = "--allow-http-token", description = "Send the token to an http:// URL too, unencrypted")
+    private boolean allowHttpToken;
 
     @Option(
             names = "--ca-cert",
@@ -146,6 +149,7 @@ final class StackFollowCommand implements Callable<Integer> {
                 Map.entry("NoSafe", noSafe),
                 Map.entry("Username", username),
                 Map.entry("Token", read(token)),
+                Map.entry("AllowHTTPToken", allowHttpToken),
                 Map.entry("CACert", read(caCertificate)),
                 Map.entry("SSHKey", read(sshKey)),
                 Map.entry("SSHKnownHosts", read(knownHosts)),

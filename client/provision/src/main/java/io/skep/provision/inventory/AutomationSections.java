@@ -105,6 +105,7 @@ public record AutomationSections(
                 .value("safe", "NoSafe", value -> !flag(value, "safe"))
                 .text("username", "Username")
                 .lineFile("token-file", "Token")
+                .value("allow-http-token", "AllowHTTPToken", value -> flag(value, "allow-http-token"))
                 .file("ca-cert-file", "CACert")
                 .file("ssh-key-file", "SSHKey")
                 .file("known-hosts-file", "SSHKnownHosts")

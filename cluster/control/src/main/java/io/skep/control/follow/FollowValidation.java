@@ -52,8 +52,14 @@ final class FollowValidation {
         require(
                 branch.length() <= TEXT_LENGTH_MAX
                         && !NOT_IN_BRANCH.matcher(branch).find(),
-                "invalid branch \"" + branch + "\": expected a name such as main");
-        require(source.getToken().isEmpty() || transport == GitUrl.Transport.HTTPS, "a token needs an https:// URL");
+                "invalid branch \"" + branch + "\": expected a branch or tag, such as main or v1.2");
+        if (!source.getToken().isEmpty() && transport != GitUrl.Transport.HTTPS) {
+            require(transport == GitUrl.Transport.HTTP, "a token needs an https:// URL");
+            require(
+                    source.getAllowHttpToken(),
+                    "an http:// URL would send the token unencrypted; use https://, or accept that with"
+                            + " --allow-http-token");
+        }
         require(
                 source.getUsername().isEmpty() || !source.getToken().isEmpty(),
                 "a user name needs a token; add --token-file");

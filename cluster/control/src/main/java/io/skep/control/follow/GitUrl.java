@@ -2,6 +2,7 @@ package io.skep.control.follow;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,13 +19,17 @@ public record GitUrl(Transport transport, String server, String path) {
 
     public enum Transport {
         HTTPS,
+        HTTP,
         SSH,
         FILE
     }
 
-    private static final Pattern FORMS =
-            Pattern.compile("(?:(?<HTTPS>https://" + HOST + PORT + "/)|(?<FILE>file:///)|(?<SSH>ssh://" + USER + HOST
-                    + PORT + "/|" + USER + HOST + ":(?!//)))(?<path>(?![-:])[^\\p{C}\\s?#\\\\\\[\\]]+)");
+    private static final Pattern FORMS = Pattern.compile("(?:(?<HTTPS>https://" + HOST + PORT + "/)|(?<HTTP>http://"
+            + HOST + PORT + "/)|(?<FILE>file:///)|(?<SSH>ssh://" + USER + HOST + PORT + "/|" + USER + HOST
+            + ":(?!//)))(?<path>(?![-:])[^\\p{C}\\s?#\\\\\\[\\]]+)");
+
+    private static final Pattern SERVER =
+            Pattern.compile("(?:\\w+://)?" + USER + "(?<host>" + HOST + ")(?::(?<port>\\d+))?[:/]");
 
     /**
      * Parses a URL.
@@ -35,7 +40,7 @@ public record GitUrl(Transport transport, String server, String path) {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException("invalid repository URL: it exceeds " + LENGTH_MAX + " characters");
         }
-        if (text.matches("https://[^/]*@.*")) {
+        if (text.matches("https?://[^/]*@.*")) {
             throw new IllegalArgumentException(
                     "invalid repository URL: it contains credentials; pass them with --username and --token-file");
         }
@@ -46,7 +51,27 @@ public record GitUrl(Transport transport, String server, String path) {
             }
         }
         throw new IllegalArgumentException(
-                "invalid repository URL: expected https://HOST/PATH, ssh://USER@HOST/PATH, USER@HOST:PATH or file:///PATH");
+                "invalid repository URL: expected http[s]://HOST/PATH, ssh://USER@HOST/PATH, USER@HOST:PATH or file:///PATH");
+    }
+
+    /** Returns the server's name or address in lower case; empty for a file. */
+    public String host() {
+        Matcher parts = SERVER.matcher(server);
+        return parts.matches() ? parts.group("host").toLowerCase(Locale.ROOT) : "";
+    }
+
+    /** Returns the server's port; zero for a file. */
+    public int port() {
+        Matcher parts = SERVER.matcher(server);
+        if (parts.matches() && parts.group("port") != null) {
+            return Integer.parseInt(parts.group("port"));
+        }
+        return switch (transport) {
+            case HTTPS -> 443;
+            case HTTP -> 80;
+            case SSH -> 22;
+            case FILE -> 0;
+        };
     }
 
     /** Resolves the URL of a submodule. A relative one stays on this server. */

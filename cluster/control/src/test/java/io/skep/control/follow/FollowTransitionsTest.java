@@ -79,6 +79,17 @@ class FollowTransitionsTest {
     }
 
     @Test
+    void sendsATokenOverPlainHttpOnlyOnRequest() {
+        GitSource.Builder source = GitSource.newBuilder().setUrl("http://nas.test:3000/shop");
+        assertThat(follow(settings -> settings.setSource(source))).isEqualTo("updated");
+        assertThatThrownBy(() -> follow(settings -> settings.setSource(source.setToken("a"))))
+                .hasMessageContaining("would send the token unencrypted")
+                .hasMessageContaining("--allow-http-token");
+        assertThat(follow(settings -> settings.setSource(source.setAllowHttpToken(true))))
+                .isEqualTo("updated");
+    }
+
+    @Test
     void reportsAFailureOnceAndRetriesOnlyOnRequest() {
         deploy("a", "");
         deploy("b", "invalid file");

@@ -11,6 +11,7 @@ class GitUrlTest {
     @ParameterizedTest
     @CsvSource({
         "https://git.test:8443/home/shop.git, HTTPS, https://git.test:8443/home/lib",
+        "http://nas:3000/home/shop.git, HTTP, http://nas:3000/home/lib",
         "ssh://git@[fd00::1]:22/home/shop/, SSH, ssh://git@[fd00::1]:22/home/lib",
         "git@git.test:home/shop.git, SSH, git@git.test:home/lib",
         "nas:/srv/shop, SSH, nas:/srv/lib",
@@ -25,12 +26,25 @@ class GitUrlTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "https://Git.Home/a, git.home, 443",
+        "http://nas/a, nas, 80",
+        "http://nas:3000/a, nas, 3000",
+        "ssh://git@[fd00::1]:2222/a, [fd00::1], 2222",
+        "git@git.home:2222/a, git.home, 22",
+        "file:///srv/a, '', 0"
+    })
+    void namesTheServer(String text, String host, int port) {
+        assertThat(GitUrl.parse(text)).extracting(GitUrl::host, GitUrl::port).containsExactly(host, port);
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
                 "",
                 "/srv/shop",
                 "./a:b",
-                "http://git.test/a",
+                "http://user:hunter2@git.test/a",
                 "git://git.test/a",
                 "FILE:///a",
                 "file://localhost/a",

@@ -28,6 +28,7 @@ final class FollowedStackJson {
                         .setBranch(in.text("Branch"))
                         .setUsername(in.text("Username"))
                         .setToken(in.text("Token").strip())
+                        .setAllowHttpToken(in.flag("AllowHTTPToken"))
                         .setCaCertificate(in.text("CACert"))
                         .setSshKey(in.text("SSHKey"))
                         .setSshKnownHosts(in.text("SSHKnownHosts")))
@@ -52,6 +53,7 @@ final class FollowedStackJson {
         out.number("IntervalSeconds", settings.getIntervalSeconds());
         out.number("TimeoutSeconds", settings.getTimeoutSeconds());
         out.flag("NoSafe", settings.getNoSafe());
+        out.flag("AllowHTTPToken", settings.getSource().getAllowHttpToken());
         out.text(
                 "Owner",
                 owner == null

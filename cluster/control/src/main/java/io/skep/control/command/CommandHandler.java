@@ -66,7 +66,7 @@ public final class CommandHandler {
      */
     public CommandResult handle(Transaction transaction, Instant now, Command command) {
         CommandAuthorizer.require(transaction.state(), command);
-        StackLock.check(transaction.state(), command);
+        StackLock.admit(transaction, now, command);
         int level = FeatureGate.admit(transaction.state(), members, command);
         LabelSpelling.check(ObjectLabels.setBy(transaction.state(), command));
         CommandResult result = dispatch(transaction, now, command);
@@ -74,7 +74,7 @@ public final class CommandHandler {
         return result;
     }
 
-    /** Executes a service command of a safe update, which holds its stack's lock and has passed the feature gate. */
+    /** Executes a command of a deployment, which its own lock does not stop and which has passed the feature gate. */
     public void handleForUpdate(Transaction transaction, Instant now, Command command) {
         CommandAuthorizer.require(transaction.state(), command);
         var _ = dispatch(transaction, now, command);

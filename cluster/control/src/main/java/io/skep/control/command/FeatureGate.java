@@ -18,6 +18,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CAConfig;
+import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.HostOptions;
@@ -153,7 +154,7 @@ public final class FeatureGate {
             case UPDATE_PROXY -> command.getUpdateProxy().getEnabled() ? PROXY : null;
             case UPDATE_PROXY_CERTIFICATES, UPDATE_DASHBOARD_LOGINS -> PROXY;
             case UPDATE_NOTIFICATIONS -> new Feature("a notification channel", FeatureLevel.APPLICATIONS);
-            case CHANGE_STACK_UPDATE -> new Feature("a safe update", FeatureLevel.APPLICATIONS);
+            case CHANGE_STACK_UPDATE -> of(command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
             case UPDATE_FOLLOWED_STACKS -> new Feature("deployment from git", FeatureLevel.APPLICATIONS);
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
@@ -216,6 +217,12 @@ public final class FeatureGate {
             return new Feature("--check-every", FeatureLevel.APPLICATIONS);
         }
         return change.hasDisable() ? null : new Feature("a backup repository", FeatureLevel.VOLUMES);
+    }
+
+    private static Feature of(ChangeStackUpdate change) {
+        return change.getStart().getPlain() || change.getStart().hasObjects()
+                ? new Feature("a deployment by the leader", FeatureLevel.OBSERVED_APPS)
+                : new Feature("a safe update", FeatureLevel.APPLICATIONS);
     }
 
     private static Feature of(RotateData change) {

@@ -219,7 +219,7 @@ public final class FindingCauses {
 
     /** An update may wait and prepare for hours, during which it explains no failure. */
     private boolean isInSafeUpdate(Service service) {
-        StackUpdate update = StackUpdates.active(state, service);
+        StackUpdate update = StackUpdates.activeSafe(state, service);
         return update != null && update.getPhaseValue() > StackUpdate.Phase.PREPARING_VALUE;
     }
 

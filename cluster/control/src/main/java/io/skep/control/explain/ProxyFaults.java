@@ -53,7 +53,7 @@ final class ProxyFaults {
         this.now = now;
         this.routed = service.getSpec().hasProxy()
                 && RouteTable.settings(state).getEnabled()
-                && StackUpdates.active(state, service) == null;
+                && StackUpdates.activeSafe(state, service) == null;
         this.failure = routed ? reported(state, service, now) : null;
     }
 

@@ -42,7 +42,7 @@ public final class StackUpdateFindings {
      */
     public static boolean explains(ClusterState state, StatusFinding finding) {
         Service service = state.services().get(finding.subject().id());
-        StackUpdate update = service == null ? null : StackUpdates.active(state, service);
+        StackUpdate update = service == null ? null : StackUpdates.activeSafe(state, service);
         String name = finding.subject().name();
         return update != null
                 && finding.category() == StatusFinding.Category.SERVICE
@@ -52,6 +52,10 @@ public final class StackUpdateFindings {
     }
 
     private static @Nullable StatusFinding of(ClusterState state, StackUpdate update, Instant now) {
+        // The findings about its services describe a plain deployment, until a rollback hides what went wrong.
+        if (update.getRequest().getPlain() && update.getPhase() != Phase.ROLLED_BACK) {
+            return null;
+        }
         Instant since = ProtoTimes.instant(update.getSince());
         String status = UpdateText.status(update);
         if (update.hasFinishedAt()) {

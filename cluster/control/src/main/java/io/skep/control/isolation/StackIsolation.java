@@ -102,7 +102,7 @@ public final class StackIsolation {
     /** Returns whether the proxy holds the requests that a service does not accept. This precedes its isolation. */
     public static boolean isInMaintenance(ClusterState state, String serviceId) {
         Service service = state.services().get(serviceId);
-        return service != null && StackUpdates.active(state, service) != null;
+        return service != null && StackUpdates.activeSafe(state, service) != null;
     }
 
     private static String stackOf(Task task) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Queries about safe updates. A service without a stack counts as a stack of its own, named "service:NAME". */
+/** Queries about deployments. A service without a stack counts as a stack of its own, named "service:NAME". */
 public final class StackUpdates {
     private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final String SINGLE_SERVICE = "service:";
@@ -45,6 +45,12 @@ public final class StackUpdates {
     /** Returns the unfinished update of a service's stack, or null. */
     public static @Nullable StackUpdate active(ClusterState state, Service service) {
         return state.stackUpdates().size() == 0 ? null : active(state, stackOf(service));
+    }
+
+    /** Returns the unfinished update of a service's stack unless it is a plain deployment, or null. */
+    public static @Nullable StackUpdate activeSafe(ClusterState state, Service service) {
+        StackUpdate update = active(state, service);
+        return update == null || update.getRequest().getPlain() ? null : update;
     }
 
     public static boolean isActive(ClusterState state, String stack) {

@@ -9,35 +9,50 @@ import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
+import io.skep.store.Transaction;
 import io.skep.wire.Command;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.UpdateServiceRequest;
+import java.time.Instant;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Rejects the commands that a stack's safe update would undo, or that would keep it from restoring the stack. */
+/**
+ * Handles the commands that a deployment would undo, or that would keep it from restoring its stack. A safe update
+ * rejects them; a plain deployment gives way.
+ */
 public final class StackLock {
     private StackLock() {}
 
     /**
-     * Checks a command.
+     * Clears the way for a command.
      *
      * @throws CommandException ALREADY_EXISTS, which the API reports as a conflict
      */
-    public static void check(ClusterState state, Command command) {
+    public static void admit(Transaction transaction, Instant now, Command command) {
+        ClusterState state = transaction.state();
         Predicate<StackUpdate> conflict = state.stackUpdates().size() == 0 ? null : conflict(state, command);
         if (conflict != null) {
             for (StackUpdate update : state.stackUpdates().values()) {
-                if (!update.hasFinishedAt() && conflict.test(update)) {
-                    throw busy(update);
+                if (!update.hasFinishedAt()
+                        && conflict.test(update)
+                        && !(command.hasRunJob() && update.getRequest().getPlain())) {
+                    supersede(transaction, now, update);
                 }
             }
         }
     }
 
-    static CommandException busy(StackUpdate update) {
+    static void supersede(Transaction transaction, Instant now, StackUpdate update) {
+        if (!update.getRequest().getPlain()) {
+            throw busy(update);
+        }
+        UpdateRecords.finish(transaction, now, update.toBuilder(), StackUpdate.Phase.SUPERSEDED);
+    }
+
+    private static CommandException busy(StackUpdate update) {
         return new CommandException(
                 Code.ALREADY_EXISTS,
                 "a safe update of " + StackUpdates.title(update.getStack())

@@ -28,6 +28,7 @@ import io.skep.wire.Version;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Applies and restores the service specs of an update. */
@@ -115,7 +116,7 @@ final class StackSpecs {
         return service != null && StackUpdates.stackOf(service).equals(update.getStack()) ? service : null;
     }
 
-    private static Command.Builder asCaller(StackUpdate update) {
+    static Command.Builder asCaller(StackUpdate update) {
         return update.hasCaller() ? Command.newBuilder().setCaller(update.getCaller()) : Command.newBuilder();
     }
 
@@ -163,20 +164,31 @@ final class StackSpecs {
         }
     }
 
-    /** Makes the stack's services those from before the update. It cannot fail, whatever the caller may do by now. */
     void restore(Transaction transaction, Instant now, StackUpdate update) {
+        restore(transaction, now, update, Set.of());
+    }
+
+    /**
+     * Makes the stack's services those from before the update, except for the ones that it keeps. It cannot fail,
+     * whatever the caller may do by now.
+     *
+     * @param needed the names of services that must not be removed
+     */
+    void restore(Transaction transaction, Instant now, StackUpdate update, Set<String> needed) {
         for (Service service : StackUpdates.services(transaction.state(), update.getStack())) {
-            if (update.getPreviousList().stream()
-                    .noneMatch(
-                            previous -> DisplayFormat.serviceName(previous).equals(DisplayFormat.serviceName(service))
-                                    && previous.getSpec().getModeCase()
-                                            == service.getSpec().getModeCase())) {
+            if (!needed.contains(DisplayFormat.serviceName(service))
+                    && update.getPreviousList().stream()
+                            .noneMatch(previous ->
+                                    DisplayFormat.serviceName(previous).equals(DisplayFormat.serviceName(service))
+                                            && previous.getSpec().getModeCase()
+                                                    == service.getSpec().getModeCase())) {
                 transaction.remove(Kind.SERVICE, service.getId());
             }
         }
         for (Service previous : update.getPreviousList()) {
             Service current = transaction.state().services().byName(DisplayFormat.serviceName(previous));
-            if (current == null || !current.getSpec().equals(previous.getSpec())) {
+            if ((current == null || !current.getSpec().equals(previous.getSpec()))
+                    && !update.getKeptServicesList().contains(DisplayFormat.serviceName(previous))) {
                 transaction.put(Kind.SERVICE, restored(transaction.state(), now, update, previous, current));
             }
         }

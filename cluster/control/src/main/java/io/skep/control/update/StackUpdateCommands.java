@@ -30,14 +30,14 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Starts, cancels and undoes safe updates. {@link StackUpdateSupervisor} carries them out. */
+/** Starts, cancels and undoes deployments. {@link StackUpdateSupervisor} carries them out. */
 public final class StackUpdateCommands {
     private static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(5);
     private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
     private static final int TEXT_LENGTH_MAX = 1000;
 
     /** Each phase writes the whole record to the log. */
-    private static final int RECORD_BYTES_MAX = 1 << 20;
+    private static final int RECORD_BYTES_MAX = 4 << 20;
 
     private final IdSource ids;
     private final StackSpecs specs;
@@ -69,7 +69,7 @@ public final class StackUpdateCommands {
     /**
      * Starts an update with a caller's permissions, and returns its ID.
      *
-     * @throws CommandException ALREADY_EXISTS during another update of the stack, or another code if it is refused
+     * @throws CommandException ALREADY_EXISTS during a safe update of the stack, or another code if it is refused
      */
     public String start(
             Transaction transaction, Instant now, @Nullable ApiCaller caller, String stack, StartStackUpdate request) {
@@ -83,7 +83,7 @@ public final class StackUpdateCommands {
                 return earlier.getId();
             }
         }
-        requireIdle(state, update.getStack());
+        requireIdle(transaction, now, update.getStack());
         if (request.getOrigin().length() > TEXT_LENGTH_MAX || request.getKey().length() > TEXT_LENGTH_MAX) {
             throw invalid("its origin and key are limited to " + TEXT_LENGTH_MAX + " characters");
         }
@@ -107,7 +107,7 @@ public final class StackUpdateCommands {
     private String rollBack(
             Transaction transaction, Instant now, StackUpdate.Builder update, ChangeStackUpdate.RollBack request) {
         ClusterState state = transaction.state();
-        requireIdle(state, update.getStack());
+        requireIdle(transaction, now, update.getStack());
         StackUpdate undone = StackUpdates.history(state, update.getStack()).reversed().stream()
                 .filter(StackUpdates::hasCopies)
                 .findFirst()
@@ -127,6 +127,7 @@ public final class StackUpdateCommands {
     private String submit(Transaction transaction, Instant now, StackUpdate.Builder update) {
         ClusterState state = transaction.state();
         long timeoutSeconds = update.getRequest().getTimeout().getSeconds();
+        boolean plain = update.getRequest().getPlain();
         if (timeoutSeconds < 0 || timeoutSeconds > TIMEOUT_MAX.toSeconds()) {
             throw invalid("the timeout must be between 1 second and 24 hours");
         } else if (timeoutSeconds == 0) {
@@ -134,14 +135,33 @@ public final class StackUpdateCommands {
         }
         StackUpdate requested = update.build();
         if (requested.getSerializedSize() > RECORD_BYTES_MAX) {
-            throw invalid("the old and new specs exceed 1 MiB; split the stack");
+            throw invalid("the old and new specs exceed 4 MiB; split the stack");
         }
-        UpdatePlan plan = new UpdatePlan(state, specs.preview(state, now, requested), requested);
+        ClusterState after = specs.preview(state, now, requested);
         List<StackUpdate> history = StackUpdates.history(state, update.getStack());
         update.setId(ids.nextId())
-                .setNumber(history.isEmpty() ? 1 : history.getLast().getNumber() + 1)
-                .setProtectsData(plan.protectsData());
+                .setNumber(history.isEmpty() ? 1 : history.getLast().getNumber() + 1);
+        if (plain) {
+            return begin(transaction, now, update);
+        }
+        update.setProtectsData(new UpdatePlan(state, after, requested).protectsData());
         return UpdateRecords.enter(transaction, now, update, Phase.WAITING).getId();
+    }
+
+    /** A plain deployment has nothing to prepare, so its first changes are in effect when the request returns. */
+    private String begin(Transaction transaction, Instant now, StackUpdate.Builder update) {
+        ClusterState state = transaction.state();
+        update.setFirst(update.getPreviousCount() == 0).setSince(ProtoTimes.timestamp(now));
+        StackHealth health = new StackHealth(state, update.build(), now, _ -> true);
+        new RollbackScope(state, update, health).chooseTarget(now);
+        StackUpdates.services(state, update.getStack()).stream()
+                .filter(service -> !health.isUp(service))
+                .map(DisplayFormat::serviceName)
+                .forEach(update::addUnhealthyBefore);
+        List<String> due = new UpdateOrder(state, update.build(), health).due();
+        specs.apply(transaction, now, update.build(), due);
+        return UpdateRecords.enter(transaction, now, update.addAllApplied(due), Phase.STARTING)
+                .getId();
     }
 
     private static String cancel(Transaction transaction, Instant now, String stack, boolean force) {
@@ -151,6 +171,10 @@ public final class StackUpdateCommands {
                     Code.FAILED_PRECONDITION, StackUpdates.title(stack) + " has no safe update in progress");
         } else if (force) {
             UpdateRecords.finish(transaction, now, update.toBuilder().setCancelled(true), Phase.ABANDONED);
+        } else if (update.getFirst()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    StackUpdates.title(stack) + " has no previous deploy: its first one is still in progress");
         } else if (update.getPhaseValue() <= Phase.STARTING_VALUE) {
             UpdateRecords.fail(transaction, now, update.toBuilder().setCancelled(true), "");
         }
@@ -171,10 +195,10 @@ public final class StackUpdateCommands {
     }
 
     /** The index ignores case, so stacks whose names differ only in case take turns. */
-    private static void requireIdle(ClusterState state, String stack) {
-        StackUpdate active = state.stackUpdates().byName(stack);
+    private static void requireIdle(Transaction transaction, Instant now, String stack) {
+        StackUpdate active = transaction.state().stackUpdates().byName(stack);
         if (active != null) {
-            throw StackLock.busy(active);
+            StackLock.supersede(transaction, now, active);
         }
     }
 

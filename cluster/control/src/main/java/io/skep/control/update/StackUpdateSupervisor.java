@@ -13,7 +13,9 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeSurvey;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,13 +23,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each safe update an {@link UpdateStep} when its stack changes and twice a second, and expires finished ones.
- * All progress is in the records, so a new leader continues.
+ * Gives each deployment an {@link UpdateStep} when its stack changes and twice a second, and expires finished ones. All
+ * progress is in the records, so a new leader continues.
  */
 public final class StackUpdateSupervisor implements Loop {
     private static final Duration RECHECK = Duration.ofMillis(500);
 
     private final UpdateStep.Leader leader;
+    private final StackObjects objects;
+    /** The last records of the deployments that have just finished. */
+    private final List<StackUpdate> toSettle = new ArrayList<>();
+
     private final Set<String> activeStacks = new TreeSet<>();
     private final SequencedSet<String> toAdvance = new LinkedHashSet<>();
     private Instant recheckAt;
@@ -44,6 +50,7 @@ public final class StackUpdateSupervisor implements Loop {
             Consumer<VolumeSurvey> surveys) {
         this.leader =
                 new UpdateStep.Leader(now, new StackSpecs(ids, commands), new StackTasks(slots), liveness, surveys);
+        this.objects = new StackObjects(commands);
         this.recheckAt = now;
         state.stackUpdates().values().forEach(update -> track(state, update));
     }
@@ -62,6 +69,12 @@ public final class StackUpdateSupervisor implements Loop {
     public void observe(Event<?> event, ClusterState state) {
         if (event.object() instanceof StackUpdate update) {
             track(state, update);
+            if (update.hasFinishedAt()
+                    && update.getRequest().hasObjects()
+                    && event.before() instanceof StackUpdate last
+                    && !last.hasFinishedAt()) {
+                toSettle.add(last);
+            }
         } else if (!activeStacks.isEmpty() && event.object() instanceof Task task) {
             toAdvance.add(StackUpdates.stackOf(task.getServiceAnnotations()));
         }
@@ -69,6 +82,13 @@ public final class StackUpdateSupervisor implements Loop {
 
     @Override
     public void act(Transaction transaction, Instant now) {
+        for (StackUpdate last : toSettle) {
+            StackUpdate finished = transaction.state().stackUpdates().get(last.getId());
+            if (finished != null) {
+                objects.settle(transaction, now, last, finished);
+            }
+        }
+        toSettle.clear();
         if (!activeStacks.isEmpty() && !recheckAt.isAfter(now)) {
             toAdvance.addAll(activeStacks);
             recheckAt = now.plus(RECHECK);

@@ -69,7 +69,10 @@ public final class UpdateRecords {
             }
         }
         boolean undoes = !update.getUndoes().isEmpty();
-        boolean newVersionStays = outcome == Phase.ABANDONED || (outcome == Phase.SUCCEEDED) != undoes;
+        boolean newVersionStays = outcome == Phase.ABANDONED
+                || outcome == Phase.FAILED
+                || outcome == Phase.SUPERSEDED
+                || (outcome == Phase.SUCCEEDED) != undoes;
         if (!newVersionStays) {
             update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
         }
@@ -85,7 +88,8 @@ public final class UpdateRecords {
                     .filter(StackUpdates::hasCopies)
                     .forEach(earlier -> transaction.put(
                             Kind.STACK_UPDATE, discard(earlier.toBuilder()).build()));
-        } else if (outcome != Phase.ABANDONED || update.getKeptSuffix().isEmpty()) {
+        } else if (!update.getRequest().getPlain()
+                && (outcome != Phase.ABANDONED || update.getKeptSuffix().isEmpty())) {
             discard(update);
         }
         StackUpdate finished = enter(transaction, now, update, outcome);
@@ -99,7 +103,10 @@ public final class UpdateRecords {
 
     private static void announce(Transaction transaction, Instant now, StackUpdate update) {
         boolean succeeded = update.getPhase() == Phase.SUCCEEDED;
-        if (succeeded ? update.getRequest().getAnnounce() : !update.getCancelled()) {
+        // The terminal that follows a plain deployment shows its failure, and findings report a version that stays.
+        boolean unnoticed = !update.getRequest().getPlain()
+                || (update.getRequest().getDetached() && update.getPhase() == Phase.ROLLED_BACK);
+        if (succeeded ? update.getRequest().getAnnounce() : unnoticed && !update.getCancelled()) {
             ClusterState state = transaction.state();
             NotificationOutbox.post(
                     transaction,

@@ -2,17 +2,17 @@ package io.skep.control.update;
 
 import io.skep.common.HumanDuration;
 import io.skep.control.cluster.NodeLiveness;
-import io.skep.control.dependency.Dependency;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
-import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
@@ -23,15 +23,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Advances one safe update by at most one phase, so that the other loops act in between.
+ * Advances one deployment by at most one phase, so that the other loops act in between.
  *
  * <pre>
  * WAITING -> PREPARING -> STOPPING -> COPYING -> STARTING -> SUCCEEDED
@@ -44,12 +45,15 @@ import org.jspecify.annotations.Nullable;
  * restore has no time limit, because neither version may run on half of it.
  *
  * <p>An update that rolls skips stopping, copying and restoring. An operator's rollback goes from STOPPING to
- * RESTORING.
+ * RESTORING. A plain deployment rolls and begins at STARTING; it may also end as FAILED or SUPERSEDED.
  */
 final class UpdateStep {
     private static final Duration WAIT_MAX = Duration.ofHours(1);
     private static final Duration PREPARATION_MAX = Duration.ofHours(6);
     private static final Duration STOPPED_MAX = Duration.ofMinutes(15);
+    /** Lets a client read the failed task's log, which a rollback removes together with a new service. */
+    private static final Duration DIAGNOSIS_TIME = Duration.ofMillis(1500);
+
     private static final DateTimeFormatter SUFFIX_TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -97,7 +101,7 @@ final class UpdateStep {
                 case REVERTING -> revert();
                 case RESTORING -> restore();
                 case RESTARTING -> reopen();
-                case SUCCEEDED, ROLLED_BACK, ABORTED, ABANDONED, UNRECOGNIZED -> {}
+                case SUCCEEDED, ROLLED_BACK, ABORTED, ABANDONED, FAILED, SUPERSEDED, UNRECOGNIZED -> {}
             }
         } catch (CommandException e) {
             // The cluster or the caller's permissions have changed since the request.
@@ -183,42 +187,54 @@ final class UpdateStep {
     }
 
     private void verify() {
-        List<String> due = new ArrayList<>(update.getServicesList());
-        due.removeAll(update.getAppliedList());
-        update.getRequest().getServicesList().stream()
-                .filter(this::awaitsMigration)
-                .forEach(spec -> due.remove(spec.getAnnotations().getName()));
+        UpdateOrder order = new UpdateOrder(state, update, health);
+        List<String> due = order.due();
         if (!due.isEmpty()) {
             apply(due);
             transaction.put(Kind.STACK_UPDATE, next.build());
             return;
         }
-        StackHealth.Problem problem = problem(
-                name -> update.getAppliedList().contains(name) || (update.getProtectsData() && wasHealthy(name)));
-        if (problem == null) {
+        boolean complete = update.getAppliedCount() == update.getServicesCount();
+        Set<String> judged = new HashSet<>(update.getAppliedList());
+        // Tasks that wait for an unchanged service fail with it.
+        judged.addAll(order.dependencies(services.stream()
+                .filter(service -> state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> task.getHeld() && TaskStates.isDesired(task)))
+                .map(DisplayFormat::serviceName)
+                .filter(judged::contains)
+                .toList()));
+        judged.addAll(complete ? List.of() : order.awaited());
+        StackHealth.Problem problem =
+                problem(name -> judged.contains(name) || (update.getProtectsData() && wasHealthy(name)));
+        if (problem == null && complete) {
             UpdateRecords.finish(transaction, now, next, Phase.SUCCEEDED);
-        } else if (problem.fatal() || exceeds(timeout())) {
+        } else if (problem != null && ((problem.fatal() && !awaitsJob()) || exceeds(timeout()))) {
             next.setFailedService(problem.service()).setFailedTaskId(problem.taskId());
             fail(describe(problem));
+        } else if (exceeds(timeout())) {
+            fail("its services wait for each other (timed out after "
+                    + timeout().toSeconds() + " s)");
         }
     }
 
-    /** While a stack rolls, a job waits for its updated dependencies, and a service keeps its spec until that ends. */
-    private boolean awaitsMigration(ServiceSpec spec) {
-        return Dependency.validIn(spec).stream()
-                .filter(dependency -> dependency.required()
-                        && (spec.hasReplicatedJob()
-                                || spec.hasGlobalJob()
-                                || dependency.condition() == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY))
-                .map(Dependency::service)
-                .filter(update.getServicesList()::contains)
-                .anyMatch(name -> !update.getAppliedList().contains(name) || problem(name::equals) != null);
+    /** Without a copy of the data, a job must not be stopped halfway. */
+    private boolean awaitsJob() {
+        return update.getRequest().getPlain() && new RollbackScope(state, next, health).runningJob() != null;
     }
 
     private void revert() {
         if (!update.getProtectsData()) {
-            leader.specs().restore(transaction, now, update);
-            enter(Phase.RESTARTING);
+            if (update.getFailedService().isEmpty()
+                    || Duration.between(ProtoTimes.instant(update.getSince()), now)
+                                    .abs()
+                                    .compareTo(DIAGNOSIS_TIME)
+                            >= 0) {
+                Set<String> needed = new UpdateOrder(state, update, health).dependencies(update.getKeptServicesList());
+                leader.specs().restore(transaction, now, update, needed);
+                // Another change may supersede this deployment before it finishes.
+                update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
+                enter(Phase.RESTARTING);
+            }
         } else if (leader.tasks().stop(transaction, now, update)) {
             beginRestore(".failed-");
         }
@@ -312,6 +328,10 @@ final class UpdateStep {
     }
 
     private void fail(String error) {
-        UpdateRecords.fail(transaction, now, next, error);
+        if (update.getRequest().getPlain() && !new RollbackScope(state, next, health).limit()) {
+            UpdateRecords.finish(transaction, now, next.setError(error), Phase.FAILED);
+        } else {
+            UpdateRecords.fail(transaction, now, next, error);
+        }
     }
 }

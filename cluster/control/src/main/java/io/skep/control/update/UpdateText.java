@@ -43,6 +43,8 @@ public final class UpdateText {
                                 ? "the previous version and its data were restored"
                                 : "its changes to the services were undone");
             case ABORTED -> failed + "nothing was changed";
+            case FAILED -> failed + "its changes stay";
+            case SUPERSEDED -> subject + " was superseded by another change to the stack";
             case ABANDONED -> subject + " was ended; the services and data stay as they were at that moment";
         };
     }
@@ -60,6 +62,12 @@ public final class UpdateText {
         if (!update.getError().isEmpty()) {
             lines.add(update.getError());
         }
+        if (!update.getKeptReason().isEmpty()) {
+            lines.add("it was not rolled back, because " + update.getKeptReason());
+        }
+        update.getKeptServicesList()
+                .forEach(name ->
+                        lines.add("service " + name + " keeps its new image, which may have upgraded its data"));
         if (!update.getRestartError().isEmpty()) {
             lines.add("the previous version is not healthy: " + update.getRestartError());
         }

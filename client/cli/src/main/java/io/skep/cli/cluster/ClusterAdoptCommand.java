@@ -3,6 +3,7 @@ package io.skep.cli.cluster;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.SecretInput;
@@ -13,10 +14,7 @@ import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -144,14 +142,8 @@ final class ClusterAdoptCommand implements Callable<Integer> {
     }
 
     private void confirm() throws IOException {
-        if (confirmed) {
-            return;
-        }
-        terminal.out().print("Continue? [y/N] ");
-        terminal.out().flush();
-        String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-        if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
-            throw new IOException("not confirmed, and the swarm is unchanged; in a script, use --yes");
+        if (!confirmed) {
+            Confirmation.require(terminal, "the swarm is unchanged");
         }
     }
 }

@@ -1,37 +1,58 @@
 package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.volume.VolumePaths;
+import io.skep.common.ByteSizes;
+import io.skep.common.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
+import io.skep.compose.deploy.StackVolumes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep stack rm}: removes stacks, but not their volumes. */
+/** {@code skep stack rm}: removes stacks, and on request their volumes. */
 @Command(
         name = "rm",
         description = {
             "Remove the services, secrets, configs and networks of stacks, and wait until their tasks have stopped.",
-            "Volumes are kept."
+            "Volumes are kept, unless you add --volumes."
         },
-        footer = "skep stack rm shop",
+        footer = {"skep stack rm shop", "skep stack rm shop --volumes"},
         mixinStandardHelpOptions = true)
 final class StackRemoveCommand implements Callable<Integer> {
     private final CommandContext terminal;
+    private final StackOutput output;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
     @Parameters(paramLabel = "NAME", arity = "1..*", description = "Name of a stack")
     private List<String> names = new ArrayList<>();
+
+    @Option(
+            names = {"-v", "--volumes"},
+            description = "List the volumes that the stacks have created, ask, and delete them; also after a removal")
+    private boolean withVolumes;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask for confirmation")
+    private boolean confirmed;
 
     @Option(
             names = "--timeout",
@@ -42,20 +63,81 @@ final class StackRemoveCommand implements Callable<Integer> {
 
     StackRemoveCommand(CommandContext terminal) {
         this.terminal = terminal;
+        this.output = new StackOutput(terminal);
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        StackOutput output = new StackOutput(terminal);
         try (StackApi api = new StackApi(daemon::connect)) {
+            StackRemoval removal = new StackRemoval(api, terminal.clock(), output::print);
+            if (withVolumes) {
+                removeWithVolumes(api, removal);
+                return 0;
+            }
             for (String name : names) {
-                new StackRemoval(api, terminal.clock(), output::print).remove(name, timeout);
-                output.print("Stack " + name + " is removed.");
-                if (api.find(new FollowedStackClient(api, name).path()).has("URL")) {
-                    output.print("The next commit deploys it again, unless you run: skep stack unfollow " + name);
-                }
+                Set<String> volumes = removal.remove(name, timeout);
+                output.print(
+                        volumes.isEmpty()
+                                ? "Volumes are kept; see skep volume ls"
+                                : "Volumes are kept: " + String.join(", ", volumes)
+                                        + "; to delete one with its data, run skep volume rm NAME; for all, add --volumes");
+                reportRemoved(api, name);
             }
         }
         return 0;
+    }
+
+    private void removeWithVolumes(StackApi api, StackRemoval removal) throws IOException, InterruptedException {
+        StackVolumes volumes = StackVolumes.find(api, names);
+        Set<String> deployed = new LinkedHashSet<>();
+        for (String name : names) {
+            if (removal.exists(name)) {
+                deployed.add(name);
+            } else if (!volumes.hasData(name)) {
+                throw StackRemoval.notFound(name);
+            }
+        }
+        list(volumes);
+        if (!confirmed && !volumes.deleted().isEmpty()) {
+            Confirmation.require(terminal, "nothing was changed");
+        }
+        for (String name : deployed) {
+            var _ = removal.remove(name, timeout);
+            reportRemoved(api, name);
+        }
+        volumes.delete(output::print);
+    }
+
+    private void list(StackVolumes volumes) {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("VOLUME", "NODE", "STATUS", "SIZE", "LAST BACKUP", "PATH"));
+        for (JsonView volume : volumes.deleted()) {
+            for (JsonView copy : volume.list("Copies").isEmpty() ? List.of(JsonView.EMPTY) : volume.list("Copies")) {
+                rows.add(Stream.of(
+                                volume.text("Name"),
+                                copy.text("Node"),
+                                copy.text("Status"),
+                                copy.has("Size") ? ByteSizes.format(copy.number("Size")) : "",
+                                volume.text("LastBackup", "Time").replaceAll("\\..*Z$", "Z"),
+                                VolumePaths.describe(volume))
+                        .map(cell -> cell.isEmpty() ? "-" : JsonFields.printable(cell))
+                        .toList());
+            }
+        }
+        if (volumes.deleted().isEmpty()) {
+            output.print("There is no volume to delete.");
+        } else {
+            output.print("This deletes these volumes, with the copies that safe updates have made of them:");
+            TextTable.lines(rows).forEach(terminal.out()::println);
+        }
+        volumes.kept().forEach((name, reason) -> output.print(name + " is kept: " + reason));
+        volumes.warnings().forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));
+    }
+
+    private void reportRemoved(StackApi api, String name) throws IOException {
+        output.print("Stack " + name + " is removed.");
+        if (api.find(new FollowedStackClient(api, name).path()).has("URL")) {
+            output.print("The next commit deploys it again, unless you run: skep stack unfollow " + name);
+        }
     }
 }

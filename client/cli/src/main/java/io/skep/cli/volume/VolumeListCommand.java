@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -101,18 +99,6 @@ final class VolumeListCommand implements Callable<Integer> {
                 used && volume.has("LastBackup")
                         ? JsonFields.text(volume.at("LastBackup"), "Time").replaceAll("\\..*Z$", "Z")
                         : NONE,
-                path(volume));
-    }
-
-    /** Returns the mount targets, after the path in the project or on the host as in a Compose file. */
-    private static String path(JsonView volume) {
-        String targets = volume.list("Mounts").stream()
-                .map(mount -> JsonFields.text(mount, "Target"))
-                .distinct()
-                .collect(Collectors.joining(","));
-        String path = Stream.of(volume.text("ProjectPath"), volume.text("HostPath"), targets)
-                .filter(part -> !part.isEmpty())
-                .collect(Collectors.joining(":"));
-        return path.isEmpty() ? NONE : path;
+                VolumePaths.describe(volume));
     }
 }

@@ -29,19 +29,17 @@ public final class StackRemoval {
     }
 
     /**
-     * Removes as many objects as possible, and reports the remaining volumes.
+     * Removes as many objects as possible, and returns the names of the volumes that the services have mounted.
      *
      * @param timeout how long to wait for the tasks to stop and release their networks
      */
-    public void remove(String stack, Duration timeout) throws IOException, InterruptedException {
+    public Set<String> remove(String stack, Duration timeout) throws IOException, InterruptedException {
         List<JsonView> services = api.list("services", stack);
         List<JsonView> secrets = api.list("secrets", stack);
         List<JsonView> configs = api.list("configs", stack);
-        List<JsonView> networks = api.list("networks", stack).stream()
-                .filter(network -> network.text("Scope").equals("swarm"))
-                .toList();
+        List<JsonView> networks = networks(stack);
         if (services.isEmpty() && secrets.isEmpty() && configs.isEmpty() && networks.isEmpty()) {
-            throw new IOException("stack " + stack + " not found; see skep stack ls");
+            throw notFound(stack);
         }
         List<String> errors = new ArrayList<>();
         remove("service", services, errors);
@@ -51,16 +49,31 @@ public final class StackRemoval {
             awaitTasks(stack, services, clock.instant().plus(timeout), errors);
             remove("network", networks, errors);
         }
-        Set<String> volumes = volumes(services);
-        progress.accept(
-                volumes.isEmpty()
-                        ? "Volumes are kept; see skep volume ls"
-                        : "Volumes are kept: " + String.join(", ", volumes)
-                                + "; to delete one with its data, run skep volume rm NAME");
         if (!errors.isEmpty()) {
             throw new IOException("failed to remove all of stack " + stack + ": " + String.join("; ", errors)
                     + "; repeat the command once that is resolved");
         }
+        return volumes(services);
+    }
+
+    /** Returns whether a stack has any object other than volumes. */
+    public boolean exists(String stack) throws IOException {
+        for (String kind : List.of("services", "secrets", "configs")) {
+            if (!api.list(kind, stack).isEmpty()) {
+                return true;
+            }
+        }
+        return !networks(stack).isEmpty();
+    }
+
+    public static IOException notFound(String stack) {
+        return new IOException("stack " + stack + " not found; see skep stack ls");
+    }
+
+    private List<JsonView> networks(String stack) throws IOException {
+        return api.list("networks", stack).stream()
+                .filter(network -> network.text("Scope").equals("swarm"))
+                .toList();
     }
 
     private void remove(String kind, List<JsonView> objects, List<String> errors) throws IOException {

@@ -3,6 +3,7 @@ package io.skep.api.volume;
 import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.common.files.ShippedFiles;
+import io.skep.control.access.CallerPermissions;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.RestoredVolumes;
@@ -106,16 +107,17 @@ final class VolumeListing {
     }
 
     private String projectPath(String name, @Nullable VolumeRecord volume) {
-        return Stream.concat(
-                        Stream.ofNullable(volume).map(VolumeRecord::getLabelsMap),
-                        inventories.values().stream()
-                                .flatMap(inventory ->
-                                        Stream.ofNullable(inventory.volumes().get(name)))
-                                .map(LocalVolume::getLabelsMap))
+        return Stream.concat(Stream.ofNullable(volume).map(VolumeRecord::getLabelsMap), labelsOfCopies(name))
                 .map(labels -> ShippedFiles.projectPath(name, labels))
                 .filter(path -> !path.isEmpty())
                 .findFirst()
                 .orElse("");
+    }
+
+    private Stream<Map<String, String>> labelsOfCopies(String name) {
+        return inventories.values().stream()
+                .flatMap(inventory -> Stream.ofNullable(inventory.volumes().get(name)))
+                .map(LocalVolume::getLabelsMap);
     }
 
     /** Returns why the volumes of some nodes are unknown. */
@@ -140,6 +142,10 @@ final class VolumeListing {
             item.flag("InUse", use.inUse());
         });
         out.textOrOmit("ProjectPath", projectPath(name, volume));
+        (volume == null ? labelsOfCopies(name) : Stream.of(volume.getLabelsMap()))
+                .map(labels -> labels.getOrDefault(CallerPermissions.STACK_LABEL, ""))
+                .max(Comparator.naturalOrder())
+                .ifPresent(stack -> out.text("Stack", stack));
         if (volume != null) {
             writeRecord(out, volume);
         }

@@ -1,0 +1,264 @@
+package io.skep.compose.deploy;
+
+import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * The volumes that go with some stacks, which may have been removed already. It deletes only those that it has listed.
+ *
+ * <p>A name proves nothing: an external volume may have the stack's prefix. The stack's label does, on the volume or on
+ * a mount.
+ */
+public final class StackVolumes {
+    private static final Pattern SET_ASIDE = Pattern.compile("\\.(replaced|failed)-[0-9]{8}T[0-9]{6}Z(-[0-9]+)?$");
+    private static final Pattern ANONYMOUS = Pattern.compile("(\\.[0-9]+)?\\.anonymous-.*");
+
+    private final StackApi api;
+    private final Set<String> stacks;
+
+    /** The services of the stacks that mount, or have mounted, each volume; with their stacks. */
+    private final Map<String, Map<String, String>> users = new HashMap<>();
+
+    private final Map<String, String> otherUsers = new HashMap<>();
+    private final Map<String, String> declaredBy = new HashMap<>();
+    private final Set<String> external = new HashSet<>();
+
+    private final Map<String, JsonView> deleted = new TreeMap<>();
+    private final Map<String, String> kept = new TreeMap<>();
+
+    /** The volumes that only the cluster's memory has. A new deployment would wait for them. */
+    private final Set<String> forgotten = new TreeSet<>();
+
+    private final Set<String> undecided = new TreeSet<>();
+    private final Set<String> stacksWithData = new HashSet<>();
+    private List<String> warnings = List.of();
+
+    private StackVolumes(StackApi api, Collection<String> stacks) {
+        this.api = api;
+        this.stacks = Set.copyOf(stacks);
+    }
+
+    /** Finds the volumes, and changes nothing. */
+    public static StackVolumes find(StackApi api, Collection<String> stacks) throws IOException {
+        StackVolumes found = new StackVolumes(api, stacks);
+        Map<String, String> stackOfService = found.readServices();
+        found.readMemory();
+        found.readVolumes(stackOfService);
+        return found;
+    }
+
+    /** Returns the volumes to delete, as {@code /skep/volumes} describes them. */
+    public Collection<JsonView> deleted() {
+        return deleted.values();
+    }
+
+    /** Returns the stacks' other volumes and host paths, each with the reason why it stays. */
+    public Map<String, String> kept() {
+        return kept;
+    }
+
+    /** Returns why some nodes could not be asked. */
+    public List<String> warnings() {
+        return warnings;
+    }
+
+    /** Returns whether anything is left of a stack's volumes. */
+    public boolean hasData(String stack) {
+        return stacksWithData.contains(stack);
+    }
+
+    private Map<String, String> readServices() throws IOException {
+        Map<String, String> stackOfService = new HashMap<>();
+        for (JsonView service : api.list("/services")) {
+            String name = service.text("Spec", "Name");
+            String stack = service.text("Spec", "Labels", StackModel.NAMESPACE);
+            stackOfService.put(name, stack);
+            for (JsonView mount : service.list("Spec", SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
+                String source = mount.text("Source");
+                if (!mount.text("Type").equals("volume") || source.isEmpty()) {
+                    continue;
+                }
+                addUser(source, name, stack);
+                if (!stacks.contains(stack)) {
+                    continue;
+                }
+                if (mount.text("VolumeOptions", "Labels", StackModel.NAMESPACE).equals(stack)) {
+                    declaredBy.put(source, stack);
+                } else {
+                    external.add(source);
+                }
+            }
+        }
+        return stackOfService;
+    }
+
+    private void addUser(String volume, String service, String stack) {
+        if (stacks.contains(stack)) {
+            users.computeIfAbsent(volume, _ -> new HashMap<>()).put(service, stack);
+        } else {
+            otherUsers.putIfAbsent(volume, "service " + service + " uses it");
+        }
+    }
+
+    private void readMemory() throws IOException {
+        List<JsonView> mounts;
+        try {
+            mounts = api.get("/skep/data").list("Mounts");
+        } catch (ApiStatusException e) {
+            // An earlier release remembers no data.
+            if (e.status() != 501) {
+                throw e;
+            }
+            return;
+        }
+        for (JsonView mount : mounts) {
+            String source = mount.text("Source");
+            String stack = mount.text("Stack");
+            if (!stacks.contains(stack)) {
+                if (mount.text("Status").equals("current")) {
+                    otherUsers.putIfAbsent(source, "stack " + stack + " has its data there");
+                }
+            } else if (mount.text("Type").equals("bind")) {
+                kept.put(source, "Skep deletes no host path");
+            } else {
+                addUser(source, mount.text("Service"), stack);
+                forgotten.add(source);
+            }
+        }
+    }
+
+    private void readVolumes(Map<String, String> stackOfService) throws IOException {
+        JsonView listing = api.get("/skep/volumes?size=true");
+        warnings = listing.strings("Warnings");
+        // A volume is listed before those that keep its replaced data.
+        for (JsonView volume : listing.list("Volumes")) {
+            String name = volume.text("Name");
+            forgotten.remove(name);
+            volume.strings("Services")
+                    .forEach(service -> addUser(name, service, stackOfService.getOrDefault(service, "")));
+            String owner = owner(name, volume);
+            if (!stacks.contains(owner) && !users.containsKey(name)) {
+                continue;
+            }
+            String reason = reasonToKeep(name, volume, owner);
+            if (reason.isEmpty()) {
+                deleted.put(name, volume);
+                declaredBy.put(name, owner);
+                stacksWithData.add(owner);
+            } else {
+                kept.put(volume.has("HostPath") ? volume.text("HostPath") : name, reason);
+                stacksWithData.addAll(users.getOrDefault(name, Map.of()).values());
+            }
+        }
+        forgotten.removeAll(otherUsers.keySet());
+        forgotten.removeAll(external);
+        forgotten.forEach(
+                name -> stacksWithData.addAll(users.getOrDefault(name, Map.of()).values()));
+    }
+
+    /** Returns the stack that a volume belongs to; empty for none. */
+    private String owner(String name, JsonView volume) {
+        String labelled = volume.has("Stack") ? volume.text("Stack") : volume.text("Labels", StackModel.NAMESPACE);
+        if (!labelled.isEmpty()) {
+            return labelled;
+        }
+        String original = SET_ASIDE.matcher(name).replaceFirst("");
+        if (deleted.containsKey(original)) {
+            return declaredBy.getOrDefault(original, "");
+        }
+        return users.getOrDefault(name, Map.of()).entrySet().stream()
+                .filter(user -> name.startsWith(user.getKey())
+                        && ANONYMOUS
+                                .matcher(name.substring(user.getKey().length()))
+                                .matches())
+                .map(Map.Entry::getValue)
+                .findFirst()
+                .orElse(declaredBy.getOrDefault(name, ""));
+    }
+
+    private String reasonToKeep(String name, JsonView volume, String owner) {
+        if (volume.has("HostPath")) {
+            return "Skep deletes no host path";
+        }
+        if (otherUsers.containsKey(name)) {
+            return otherUsers.get(name);
+        }
+        if (!owner.isEmpty() && !stacks.contains(owner)) {
+            return "it belongs to stack " + owner;
+        }
+        if (owner.isEmpty() && !external.contains(name) && !volume.has("Stack") && !volume.has("Labels")) {
+            undecided.add(name);
+            return "its node cannot be asked whether it is external";
+        }
+        // One of several stacks may use as external what another has declared.
+        if (owner.isEmpty() || (external.contains(name) && !declaredBy.containsKey(name))) {
+            return "it is external";
+        }
+        return volume.text("Kind").equals("shared") ? "Skep deletes no data of a shared volume" : "";
+    }
+
+    /**
+     * Deletes as many of the volumes as possible, once the stacks' services are gone.
+     *
+     * @throws IOException with those that are left
+     */
+    public void delete(Consumer<String> progress) throws IOException {
+        List<String> errors = new ArrayList<>();
+        Set<String> waiting = new HashSet<>();
+        // Only its original leads to replaced data, so the original goes last, and stays if that data does.
+        for (String name : new TreeSet<>(deleted.keySet()).reversed()) {
+            if (waiting.contains(name)) {
+                errors.add("volume " + name + " is left until its replaced data can be deleted");
+                continue;
+            }
+            progress.accept("Deleting volume " + name);
+            if (!delete(name, deleted.getOrDefault(name, JsonView.EMPTY), errors)) {
+                waiting.add(SET_ASIDE.matcher(name).replaceFirst(""));
+            }
+        }
+        for (String name : forgotten) {
+            delete(name, JsonView.EMPTY, errors);
+        }
+        undecided.forEach(name -> errors.add("volume " + name + " is left, because " + kept.get(name)));
+        if (!errors.isEmpty()) {
+            throw new IOException("failed to delete all volumes: " + String.join("; ", errors)
+                    + ". Repeat the command once that is resolved, or run: skep volume rm --force NAME");
+        }
+    }
+
+    private boolean delete(String name, JsonView volume, List<String> errors) throws IOException {
+        String path = "/skep/volumes/" + ApiRequest.encode(name);
+        int earlier = errors.size();
+        for (JsonView copy : volume.list("Copies")) {
+            if (copy.text("Status").equals("unpinned")) {
+                request(path + "?node=" + ApiRequest.encode(copy.text("NodeID")), errors);
+            }
+        }
+        if (errors.size() == earlier) {
+            request(path, errors);
+        }
+        return errors.size() == earlier;
+    }
+
+    private void request(String path, List<String> errors) throws IOException {
+        try {
+            api.deleteIfExists(path);
+        } catch (ApiStatusException e) {
+            errors.add(String.valueOf(e.getMessage()));
+        }
+    }
+}

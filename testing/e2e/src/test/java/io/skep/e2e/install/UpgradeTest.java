@@ -16,8 +16,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -122,6 +124,85 @@ class UpgradeTest {
         return lab.hosts().stream()
                 .flatMap(host -> host.docker("ps", "-q", "--filter=name=" + service).lines().stream())
                 .toList();
+    }
+
+    @Test
+    void stacksOfTheLastReleaseKeepTheirTasksTheirRollbackRecordAndTheirCopy() throws Exception {
+        Path released = EarlierRelease.V0_3_0.build();
+        LabHost manager = lab.add(1);
+        manager.startRelease(released + "/bin/skepd");
+        manager.load(lab.image());
+        swarm.init(manager, "--dispatcher-heartbeat", "30s");
+        for (String version : List.of("1", "2")) {
+            releasedClient(released, manager, deployment("plain", version));
+            releasedClient(released, manager, deployment("safe", version, "--safe"));
+        }
+        assertThat(manager.docker("config", "ls").expect()).contains("plain_skep-rollback-");
+        manager.docker("exec", "safe_app.1", "sh", "-c", "echo newer >>/data/rows")
+                .expect();
+        List<String> containers = containers("_app");
+
+        upgrade(manager);
+        awaitCurrentLevel(manager);
+        assertThat(manager.skep(deployment("plain", "2")).expect()).contains("Stack plain is up to date.");
+        assertThat(manager.skep(deployment("safe", "2", "--safe")).expect()).contains("Stack safe is up to date.");
+        assertThat(releasedClient(released, manager, deployment("plain", "2"))).contains("Stack plain is up to date.");
+        assertThat(containers("_app")).hasSize(2).isEqualTo(containers);
+
+        manager.skep("stack", "rollback", "plain").expect();
+        assertThat(contents(manager, "plain")).containsExactly("1", "token-1", "word-1", "1", "2", "1");
+
+        manager.skep("stack", "rollback", "safe", "--data").expect();
+        assertThat(contents(manager, "safe")).containsExactly("1", "token-1", "word-1", "1", "1");
+        String replaced = manager.docker("volume", "ls", "-q", "--filter=name=safe_data.replaced-")
+                .expect();
+        assertThat(manager.docker(
+                                "run", "--rm", "--network=none", "-v", replaced + ":/data", "bb:1", "cat", "/data/rows")
+                        .lines())
+                .containsExactly("1", "2", "newer");
+    }
+
+    /** Writes a version of a project whose every start adds a row, and returns the arguments that deploy it. */
+    private String[] deployment(String stack, String version, String... flags) throws IOException {
+        Path directory = lab.state().resolve(stack);
+        Files.writeString(Files.createDirectories(directory.resolve("conf")).resolve("word"), "word-" + version + "\n");
+        Files.writeString(Files.createDirectories(directory.resolve("settings")).resolve("app.ini"), "a=1\n");
+        Files.writeString(directory.resolve("token"), "token-" + version + "\n");
+        Path file = Files.writeString(directory.resolve("compose.yaml"), """
+                services:
+                  app:
+                    image: bb:1
+                    command: sh -c 'echo $$VERSION >>/data/rows; touch /ready; exec sleep 3600'
+                    environment: {VERSION: "%s"}
+                    healthcheck: {test: test -e /ready, interval: 500ms, retries: 20}
+                    secrets: [token]
+                    volumes: ["data:/data", "./conf:/conf:ro", "./settings:/settings"]
+                    stop_grace_period: 100ms
+                    deploy: {update_config: {monitor: 500ms}}
+                volumes: {data: {}}
+                secrets: {token: {file: ./token}}
+                """.formatted(version));
+        return Stream.concat(
+                        Stream.of("stack", "deploy", "--resolve-image=never", "-c", file.toString()), Stream.of(flags))
+                .toArray(String[]::new);
+    }
+
+    private static String releasedClient(Path released, LabHost manager, String... arguments) {
+        List<String> command = Stream.concat(Stream.of(released + "/bin/skep"), Stream.of(arguments))
+                .toList();
+        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", manager.socket()), command)
+                .expect();
+    }
+
+    /** Returns the version of a stack's spec, of its secret and of its shipped file, and then its rows. */
+    private static List<String> contents(LabHost manager, String stack) {
+        return manager.docker(
+                        "exec",
+                        stack + "_app.1",
+                        "sh",
+                        "-c",
+                        "echo $VERSION; cat /run/secrets/token /conf/word /data/rows")
+                .lines();
     }
 
     @Test

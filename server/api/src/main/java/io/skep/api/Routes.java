@@ -49,6 +49,7 @@ import io.skep.api.swarm.SecretEndpoints;
 import io.skep.api.swarm.ServiceEndpoints;
 import io.skep.api.swarm.ServiceLogEndpoints;
 import io.skep.api.swarm.StackCheckEndpoints;
+import io.skep.api.swarm.StackProgressEndpoints;
 import io.skep.api.swarm.StackUpdateEndpoints;
 import io.skep.api.swarm.SwarmEndpoints;
 import io.skep.api.swarm.TaskEndpoints;
@@ -231,6 +232,7 @@ public final class Routes {
         new JobEndpoints(clusterProvider).addTo(router);
         new StackCheckEndpoints(clusterProvider, surveyor.dataChanges()).addTo(router);
         new StackUpdateEndpoints(clusterProvider, surveyor).addTo(router);
+        new StackProgressEndpoints(clusterProvider, surveyor.dataChanges()::state).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);

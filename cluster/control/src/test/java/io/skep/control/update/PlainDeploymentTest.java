@@ -27,6 +27,7 @@ import io.skep.wire.StartStackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -248,6 +249,26 @@ final class PlainDeploymentTest {
 
         reach(Phase.ROLLED_BACK);
         assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1");
+    }
+
+    @Test
+    void theProgressNamesTheFailedJobAndTheServiceThatWaitsForIt() {
+        Instant since = cluster.world.now();
+        deploy(job(BROKEN), after(spec("new", "app:2"), "shop_job:service_completed_successfully"));
+        reach(Phase.FAILED);
+
+        List<StackProgress.Entry> entries = StackProgress.of(
+                cluster.state(), "shop", StackUpdates.services(cluster.state(), "shop"), since, cluster.world.now());
+
+        assertThat(entries)
+                .map(entry -> entry.name() + " " + entry.status().replaceFirst(";.*", "")
+                        + (entry.problem().isEmpty() ? ", healthy" : "") + (entry.failed() ? ", failed" : "")
+                        + (entry.blocked() ? ", blocked" : ""))
+                .containsExactly(
+                        "shop_db 1/1 running, healthy",
+                        "shop_job 0/1 completed, failed",
+                        "shop_new 0/1 running: waiting for service shop_job to complete, blocked",
+                        "shop_web 1/1 running, healthy");
     }
 
     private void deploy(ServiceSpec.Builder... specs) {

@@ -79,6 +79,7 @@ final class RoutePermissions {
                 "GET /skep/jobs/{id}",
                 "GET /skep/stack-updates",
                 "GET /skep/stack-updates/{id}",
+                "GET /skep/stacks/{name}/progress",
                 "GET /skep/data",
                 "GET /skep/volume-policy",
                 "GET /skep/volumes",

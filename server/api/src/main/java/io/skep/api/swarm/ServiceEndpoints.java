@@ -224,9 +224,11 @@ public final class ServiceEndpoints {
     private List<String> warnings(ClusterState before, String serviceId) {
         ClusterState state = clusterProvider.cluster().localState();
         Service service = state.services().get(serviceId);
-        if (service == null) {
-            return List.of();
-        }
+        return service == null ? List.of() : warnings(before, state, service);
+    }
+
+    /** Returns what the owner should know about a service that has just been created or updated. */
+    static List<String> warnings(ClusterState before, ClusterState state, Service service) {
         List<String> warnings = new ArrayList<>(VolumeWarnings.of(state, service));
         warnings.addAll(DataPlacementWarnings.of(state, service));
         warnings.addAll(BackupExclusions.warnings(before, state, service));

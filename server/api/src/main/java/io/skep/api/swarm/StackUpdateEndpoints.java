@@ -15,6 +15,8 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.update.UpdateText;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.Service;
@@ -22,16 +24,19 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StartStackUpdate;
 import io.skep.wire.VolumeSurvey;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
-/** Starts, undoes and lists the safe updates of stacks. */
+/** Starts, undoes and lists the deployments of stacks. */
 public final class StackUpdateEndpoints {
-    private static final int SERVICES_MAX = 200;
+    private static final int SAFE_SERVICES_MAX = 200;
+    private static final int PLAIN_SERVICES_MAX = 1000;
 
     private final ClusterProvider clusterProvider;
     private final VolumeSurveyor surveyor;
@@ -43,7 +48,7 @@ public final class StackUpdateEndpoints {
 
     public void addTo(Router router) {
         router.add("GET", "/skep/stack-updates", this::list);
-        router.add("GET", "/skep/stack-updates/{id}", call -> reply(200, call.path("id")));
+        router.add("GET", "/skep/stack-updates/{id}", this::show);
         router.add("POST", "/skep/stacks/{name}/updates", this::start);
         router.add("POST", "/skep/stacks/{name}/rollback", this::rollBack);
         router.add("POST", "/skep/stacks/{name}/cancel", this::cancel);
@@ -61,16 +66,42 @@ public final class StackUpdateEndpoints {
         return Reply.json(JsonOut.array(updates.reversed(), (out, update) -> write(out, state, update)));
     }
 
+    private Reply show(Call call) {
+        String from = call.query("warningsFrom");
+        if (!from.matches("[0-9]{0,9}")) {
+            throw new ApiException(400, "invalid value for warningsFrom: expected a number");
+        }
+        return reply(200, call.path("id"), from.isEmpty() ? Integer.MAX_VALUE : Integer.parseInt(from));
+    }
+
     private Reply start(Call call) throws InterruptedException {
         JsonIn in = call.json();
-        if (in.objects("Services").size() + in.texts("RemoveServices").size() > SERVICES_MAX) {
-            throw new ApiException(400, "a safe update changes at most " + SERVICES_MAX + " services; split the stack");
+        boolean plain = in.flag("Plain");
+        int servicesMax = plain ? PLAIN_SERVICES_MAX : SAFE_SERVICES_MAX;
+        if (in.objects("Services").size() + in.texts("RemoveServices").size() > servicesMax) {
+            throw new ApiException(
+                    400,
+                    (plain ? "a deployment" : "a safe update") + " changes at most " + servicesMax
+                            + " services; split the stack");
         }
         StartStackUpdate.Builder request = StartStackUpdate.newBuilder()
                 .setOrigin(in.text("Origin"))
                 .setKey(in.text("Key"))
                 .addAllRemoveServices(in.texts("RemoveServices"));
         request.getTimeoutBuilder().setSeconds(in.number("TimeoutSeconds"));
+        if (plain) {
+            request.setPlain(true)
+                    .setDetached(in.flag("Detached"))
+                    .setKeepFailed(in.flag("KeepFailed"))
+                    .addAllKeepFailedServices(in.texts("KeepFailedServices"));
+        } else if (in.flag("KeepFailed") || !in.texts("KeepFailedServices").isEmpty()) {
+            throw new ApiException(400, "a safe update is always undone if it fails; set Plain, or omit KeepFailed");
+        }
+        in.ifObject(
+                "Objects",
+                objects -> request.getObjectsBuilder()
+                        .addAllCreatedIds(objects.texts("Created"))
+                        .addAllReplacedIds(objects.texts("Replaced")));
         ClusterState state = clusterProvider.cluster().read();
         VolumeSurvey survey = VolumeSurvey.getDefaultInstance();
         for (JsonIn service : in.objects("Services")) {
@@ -88,7 +119,8 @@ public final class StackUpdateEndpoints {
                 clusterProvider
                         .execute(command ->
                                 change(call, command.setVolumeSurvey(complete)).setStart(request))
-                        .getId());
+                        .getId(),
+                0);
     }
 
     /** As in a service update, networks may be named, and a service keeps its credentials unless it gets new ones. */
@@ -142,9 +174,37 @@ public final class StackUpdateEndpoints {
     }
 
     private Reply reply(int status, String id) {
+        return reply(status, id, Integer.MAX_VALUE);
+    }
+
+    /** @param warningsFrom the number of changed services whose warnings the client already has */
+    private Reply reply(int status, String id, int warningsFrom) {
         ClusterState state = clusterProvider.cluster().read();
         StackUpdate update = Lookups.require(state, Kind.STACK_UPDATE, id);
-        return Reply.json(status, JsonOut.object(out -> write(out, state, update)));
+        return Reply.json(status, JsonOut.object(out -> {
+            write(out, state, update);
+            out.object(
+                    "Warnings",
+                    byName -> update.getAppliedList().stream()
+                            .skip(warningsFrom)
+                            .map(state.services()::byName)
+                            .filter(service ->
+                                    service != null && update.getRequest().getPlain())
+                            .forEach(service ->
+                                    byName.texts(DisplayFormat.serviceName(service), warnings(state, service))));
+        }));
+    }
+
+    private static List<String> warnings(ClusterState state, Service service) {
+        Transaction before = new Transaction(state, Instant.EPOCH);
+        if (service.hasPreviousSpec()) {
+            before.put(
+                    Kind.SERVICE,
+                    service.toBuilder().setSpec(service.getPreviousSpec()).build());
+        } else {
+            before.remove(Kind.SERVICE, service.getId());
+        }
+        return ServiceEndpoints.warnings(before.state(), state, service);
     }
 
     private static void write(JsonOut out, ClusterState state, StackUpdate update) {
@@ -162,6 +222,15 @@ public final class StackUpdateEndpoints {
         out.time("StartedAt", update.getMeta().getCreatedAt());
         out.text("FinishedAt", update.hasFinishedAt() ? JsonOut.timeText(update.getFinishedAt()) : "");
         out.texts("Services", update.getServicesList());
+        out.flag("Plain", update.getRequest().getPlain());
+        out.flag("First", update.getFirst());
+        out.texts("Applied", update.getAppliedList());
+        Set<String> pending = new LinkedHashSet<>(update.getServicesList());
+        update.getAppliedList().forEach(pending::remove);
+        out.texts("Pending", pending);
+        out.texts("KeptServices", update.getKeptServicesList());
+        out.text("KeptReason", update.getKeptReason());
+        out.texts("Notes", update.getNotesList());
         out.texts("Volumes", update.getVolumesList());
         out.texts("KeptVolumes", UpdateText.keptVolumes(update));
         out.flag("CanRollBackData", StackUpdates.hasCopies(update));

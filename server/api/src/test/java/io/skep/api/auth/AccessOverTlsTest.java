@@ -468,6 +468,24 @@ class AccessOverTlsTest {
     }
 
     @Test
+    void aPlainDeploymentAndItsProgressStayWithinTheCallersScope() throws Exception {
+        String request = "{'Plain': true, 'Services': [{'Spec': {'Name': '%1$s_web', 'Labels':"
+                + " {'com.docker.stack.namespace': '%1$s'}, 'TaskTemplate':"
+                + " {'ContainerSpec': {'Image': 'web:2'}}}}]}";
+
+        assertThat(post("otto", "/skep/stacks/bank/updates", request.formatted("bank"))
+                        .body())
+                .contains("is not an operator of stack bank");
+        assertThat(post("otto", "/skep/stacks/shop/updates", request.formatted("shop"))
+                        .body())
+                .contains("\"Applied\":[\"shop_web\"]", "\"Pending\":[]", "\"Warnings\":{\"shop_web\":[");
+        assertThat(request("vera", "GET /skep/stacks/shop/progress", "").body())
+                .contains("\"Name\":\"shop_web\"", "/1 running");
+        assertThat(request("vera", "GET /skep/stacks/bank/progress", "").body()).contains("\"Services\":[]");
+        assertThat(request("root", "GET /skep/stacks/bank/progress", "").body()).contains("bank_web");
+    }
+
+    @Test
     void diagnosticsOmitNamesOfHiddenObjects() throws Exception {
         var _ = cluster.execute(Command.newBuilder()
                 .setCreateService(CreateServiceRequest.newBuilder()

@@ -1,0 +1,77 @@
+package io.skep.api.swarm;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.update.StackProgress;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** {@code GET /skep/stacks/{name}/progress}: how far the services of a stack are from being healthy. */
+public final class StackProgressEndpoints {
+    private final ClusterProvider clusterProvider;
+    private final Supplier<ClusterState> wholeState;
+
+    /** @param wholeState includes the nodes that the caller cannot see, on which its services may run */
+    public StackProgressEndpoints(ClusterProvider clusterProvider, Supplier<ClusterState> wholeState) {
+        this.clusterProvider = clusterProvider;
+        this.wholeState = wholeState;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/stacks/{name}/progress", this::progress);
+    }
+
+    private Reply progress(Call call) {
+        String stack = call.path("name");
+        Set<String> names = Set.copyOf(Arrays.asList(call.query("services").split(",", -1)));
+        ClusterState visible = clusterProvider.cluster().read();
+        ClusterState state = wholeState.get();
+        Instant now = Instant.now();
+        Instant since = call.query("since").isEmpty() ? now : time(call.query("since"));
+        List<Service> services = StackUpdates.services(visible, stack).stream()
+                .filter(service ->
+                        call.query("services").isEmpty() || names.contains(DisplayFormat.serviceName(service)))
+                .map(service -> state.services().get(service.getId()))
+                .filter(Objects::nonNull)
+                .toList();
+        StackUpdate active = StackUpdates.active(visible, stack);
+        return Reply.json(JsonOut.object(out -> {
+            out.text("Since", since.toString());
+            out.text("Deployment", active == null ? "" : active.getId());
+            out.array("Services", StackProgress.of(state, stack, services, since, now), (item, entry) -> {
+                item.text("Name", entry.name());
+                item.text("Status", entry.status());
+                item.text("Problem", entry.problem());
+                item.flag("Failed", entry.failed());
+                item.flag("Blocked", entry.blocked());
+                item.text("FailedTask", entry.failedTaskId());
+            });
+        }));
+    }
+
+    private static Instant time(String text) {
+        try {
+            Instant time = Instant.parse(text);
+            if (!time.isBefore(Instant.EPOCH) && time.getEpochSecond() < 1L << 34) {
+                return time;
+            }
+        } catch (DateTimeParseException _) {
+            // Reported below.
+        }
+        throw new ApiException(400, "invalid value for since: expected a time such as 2027-01-04T03:15:02Z");
+    }
+}

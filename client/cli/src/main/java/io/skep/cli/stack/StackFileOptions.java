@@ -3,18 +3,21 @@ package io.skep.cli.stack;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackPlanner;
+import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.LocalProjectFiles;
+import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.file.ProjectPaths;
 import io.skep.compose.spec.BindOptions;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,15 +27,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The options that say which Compose files make a stack, and how to read them. */
 final class StackFileOptions {
-    private static final List<String> DEFAULT_FILES =
-            List.of("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml");
     private static final Path HERE = Path.of("");
 
     @Parameters(
@@ -46,7 +46,7 @@ final class StackFileOptions {
             paramLabel = "FILE",
             split = ",",
             description = "Compose file, or - for standard input; later ones override earlier ones"
-                    + " (default: compose.yaml or docker-compose.yml, with its override file)")
+                    + " (default: COMPOSE_FILE, or compose.yaml or docker-compose.yml, with its override file)")
     private List<String> files = new ArrayList<>();
 
     @Option(
@@ -95,7 +95,15 @@ final class StackFileOptions {
     /** Reads the files, with the profiles of these services active too. */
     ComposeProject load(Map<String, String> environment, List<String> services, Diagnostics diagnostics)
             throws IOException {
-        List<String> paths = files.isEmpty() ? defaultFiles(Objects.requireNonNullElse(directory, HERE)) : files;
+        List<ComposeSource> variableSources = read(variableFiles);
+        Map<String, String> variables = environment;
+        List<String> paths = files;
+        if (paths.isEmpty()) {
+            ProjectFiles start = new LocalProjectFiles(Objects.requireNonNullElse(directory, HERE));
+            variables = ComposeFiles.variables(start, variableSources, environment, diagnostics);
+            List<String> listed = ComposeFiles.listed(variables, File.pathSeparator);
+            paths = listed.isEmpty() ? defaultFiles(start) : located(listed, start);
+        }
         // A pipe, as from <(envsubst), is in no project's directory.
         Path first = Path.of(paths.getFirst());
         Path parent = Files.isRegularFile(first) && !first.startsWith("/dev") ? first.getParent() : null;
@@ -105,8 +113,8 @@ final class StackFileOptions {
                         name,
                         read(paths),
                         new LocalProjectFiles(base),
-                        read(variableFiles),
-                        environment,
+                        variableSources,
+                        variables,
                         Set.copyOf(profiles),
                         Set.copyOf(ignored)),
                 services,
@@ -130,18 +138,25 @@ final class StackFileOptions {
         return StackConverter.convert(project, new BindOptions(binds, paths), deployed, diagnostics);
     }
 
-    private static List<String> defaultFiles(Path directory) throws IOException {
-        List<String> found = Stream.of(".", ".override.")
-                .flatMap(infix -> DEFAULT_FILES.stream()
-                        .map(file -> directory.resolve(file.replace(".", infix)))
-                        .filter(Files::isRegularFile)
-                        .limit(1))
-                .map(Path::toString)
+    /** Compose resolves the listed files against the working directory, also if the project's is another. */
+    private static List<String> located(List<String> listed, ProjectFiles start) throws IOException {
+        ProjectFiles here = new LocalProjectFiles(HERE);
+        ProjectFiles base = start.kind(listed.getFirst()) == ProjectFiles.Kind.MISSING
+                        && here.kind(listed.getFirst()) != ProjectFiles.Kind.MISSING
+                ? here
+                : start;
+        ComposeFiles.requireListed(base, listed);
+        return listed.stream()
+                .map(path -> path.equals("-") ? path : base.describe(path))
                 .toList();
-        if (DEFAULT_FILES.stream().map(directory::resolve).noneMatch(Files::isRegularFile)) {
+    }
+
+    private static List<String> defaultFiles(ProjectFiles start) throws IOException {
+        List<String> found = ComposeFiles.defaults(start);
+        if (found.isEmpty()) {
             throw new IOException("found no compose.yaml or docker-compose.yml; name a file with -c");
         }
-        return found;
+        return found.stream().map(start::describe).toList();
     }
 
     private static List<ComposeSource> read(List<String> paths) throws IOException {

@@ -96,7 +96,7 @@ public final class ComposeFiles {
                 throw new IOException(VARIABLE + " names " + directory.describe(path) + ", which does not exist; "
                         + (path.matches(".+[:;,].+")
                                 ? "if those are several files, set COMPOSE_PATH_SEPARATOR"
-                                : "correct the variable, or name the files with -c"));
+                                : "correct the variable, or name the files with --compose-file"));
             }
         }
     }

@@ -147,14 +147,7 @@ public final class ComposeLoader {
 
     private Map<String, String> variables(List<ComposeSource> sources, Map<String, String> environment)
             throws YamlException {
-        Map<String, String> variables = new HashMap<>();
-        for (ComposeSource source : sources) {
-            variables.putAll(
-                    new DotEnv(source, name -> environment.getOrDefault(name, variables.get(name)), diagnostics, budget)
-                            .parse(false));
-        }
-        variables.putAll(environment);
-        return variables;
+        return ComposeFiles.variables(sources, environment, diagnostics, budget);
     }
 
     /** Reads files, and reports an unreadable one at the key that references it. */

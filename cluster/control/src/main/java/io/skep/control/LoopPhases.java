@@ -11,6 +11,7 @@ import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.data.DataRecorder;
+import io.skep.control.follow.DeploymentRetries;
 import io.skep.control.follow.WaitingDeployments;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
@@ -181,7 +182,11 @@ final class LoopPhases {
     }
 
     private List<Loop> cleanup() {
-        return List.of(new OldVersionReaper(state), new TaskReaper(state, slots, restarts), new WaitingDeployments());
+        return List.of(
+                new OldVersionReaper(state),
+                new TaskReaper(state, slots, restarts),
+                new WaitingDeployments(),
+                new DeploymentRetries(state));
     }
 
     /** Runs last, so that {@link RegistryExpiry} sees the images of the tasks that this step creates. */

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
@@ -36,6 +37,7 @@ final class DeployerProcess {
 
     private final Deque<String> log = new ArrayDeque<>();
     private int logCharacters;
+    private List<String> digests = List.of();
 
     Outcome run(Map<String, Object> request) throws IOException, InterruptedException {
         ProcessBuilder builder =
@@ -61,10 +63,18 @@ final class DeployerProcess {
         BufferedReader output = child.inputReader(UTF_8);
         for (String line = output.readLine(); line != null; line = output.readLine()) {
             JsonView message = JsonView.read(line.getBytes(UTF_8));
+            if (message.has("Digests")) {
+                setDigests(message.strings("Digests"));
+                continue;
+            }
             switch (message.text("Result")) {
                 case "" -> append(message.text("Log"));
                 case "deployed", "unchanged" -> {
                     return new Outcome(result("", false), false);
+                }
+                case "repeated" -> {
+                    return new Outcome(
+                            result("", false).toBuilder().setRepeated(true).build(), false);
                 }
                 case "waiting" -> {
                     return new Outcome(
@@ -76,7 +86,11 @@ final class DeployerProcess {
                 default -> {
                     String cause = message.text("Message");
                     return new Outcome(
-                            result(cause.isEmpty() ? "the deployment failed" : cause, message.flag("Notified")),
+                            result(cause.isEmpty() ? "the deployment failed" : cause, message.flag("Notified"))
+                                    .toBuilder()
+                                    .setSubmitted(message.flag("Submitted"))
+                                    .setAborted(message.text("Result").equals("aborted"))
+                                    .build(),
                             message.text("Result").equals("retry"));
                 }
             }
@@ -98,10 +112,15 @@ final class DeployerProcess {
         }
     }
 
+    private synchronized void setDigests(List<String> values) {
+        digests = values;
+    }
+
     private synchronized FollowReport.Finished result(String error, boolean notified) {
         return FollowReport.Finished.newBuilder()
                 .setError(error)
                 .setNotified(notified)
+                .addAllDigests(digests)
                 .setLog(String.join("\n", log))
                 .build();
     }

@@ -19,6 +19,7 @@ import io.skep.wire.GitSource;
 import io.skep.wire.UpdateFollowedStacks;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,16 +79,18 @@ final class FollowSteps implements FollowScheduler.Steps {
                         "the deployment was interrupted " + ATTEMPTS_MAX + " times; check the managers' logs");
             }
             CommitCheckout checkout;
+            Map<String, Object> baseline;
             try (GitClient git = open(stack.getSettings().getSource(), CHECKOUT_TIMEOUT)) {
                 checkout = new CommitCheckout(git, directory.path(), CommitCheckout.Limits.DEFAULT);
                 report.setStarted(checkout.checkOut(deployment.getCommit()));
+                baseline = baseline(stack, git, directory.path().resolve("baseline"));
             }
             OptionalLong revision = report(stack, report.build());
             if (revision.isEmpty()) {
                 return;
             }
             report.setRevision(revision.getAsLong());
-            DeployerProcess.Outcome outcome = run(stack, deployment, checkout.files());
+            DeployerProcess.Outcome outcome = run(stack, deployment, checkout.files(), baseline);
             int attempts = deployment.getAttempts() + 1;
             if (outcome.temporary() && attempts < ATTEMPTS_MAX) {
                 LOG.info(
@@ -116,6 +119,29 @@ final class FollowSteps implements FollowScheduler.Steps {
         }
     }
 
+    /**
+     * Describes the files that the commit has to differ from. For a deployment of an earlier release, it fetches them.
+     */
+    private static Map<String, Object> baseline(FollowedStack stack, GitClient git, Path directory)
+            throws InterruptedException {
+        GitDeployment baseline = FollowedStacks.baseline(stack);
+        if (baseline == null) {
+            return Map.of();
+        }
+        if (baseline.getDigestsCount() > 0) {
+            return Map.of("Digests", List.copyOf(baseline.getDigestsList()));
+        }
+        try {
+            CommitCheckout checkout =
+                    new CommitCheckout(git, Files.createDirectory(directory), CommitCheckout.Limits.DEFAULT);
+            var _ = checkout.checkOut(baseline.getCommit());
+            return Map.of("Checkout", checkout.files().toString());
+        } catch (IOException | InvalidPathException e) {
+            LOG.info("git: failed to fetch the previous commit of stack {}: {}", stack.getId(), e.getMessage());
+            return Map.of();
+        }
+    }
+
     private GitClient open(GitSource source, Duration timeout) throws IOException {
         String leaderId = cluster.members().stream()
                 .filter(Member::leader)
@@ -126,7 +152,8 @@ final class FollowSteps implements FollowScheduler.Steps {
         return GitClient.open(source, hosted, runtime, timeout);
     }
 
-    private DeployerProcess.Outcome run(FollowedStack stack, GitDeployment deployment, Path files)
+    private DeployerProcess.Outcome run(
+            FollowedStack stack, GitDeployment deployment, Path files, Map<String, Object> baseline)
             throws IOException, InterruptedException {
         FollowSettings settings = stack.getSettings();
         try (ScratchDirectory directory = ScratchDirectory.in(runtime)) {
@@ -134,11 +161,13 @@ final class FollowSteps implements FollowScheduler.Steps {
             try (Closeable _ = sockets.listen(socket, FollowedStacks.owner(stack))) {
                 return new DeployerProcess()
                         .run(Map.ofEntries(
-                                Map.entry("ID", "git-" + deployment.getId()),
+                                Map.entry("ID", FollowedStacks.updateKey(deployment)),
                                 Map.entry("Socket", socket.toString()),
                                 Map.entry("Stack", stack.getId()),
                                 Map.entry("Commit", deployment.getCommit()),
                                 Map.entry("Checkout", files.toString()),
+                                Map.entry("Baseline", baseline),
+                                Map.entry("RetryCause", deployment.getRetryCause()),
                                 Map.entry("Path", settings.getPath()),
                                 Map.entry("Safe", !settings.getNoSafe()),
                                 Map.entry("MayLeaveData", deployment.getCommit().equals(stack.getAcceptedCommit())),

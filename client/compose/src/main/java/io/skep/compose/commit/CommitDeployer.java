@@ -19,6 +19,7 @@ import java.io.PrintStream;
 import java.io.Writer;
 import java.net.SocketException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  * Deploys one commit: a child process of the leader's {@code skepd}, whose memory limit protects the daemon from a
  * repository's files. It reads a {@link CommitRequest} as one line of JSON, and exits when its input ends.
  *
- * <p>It prints lines of JSON without secrets: any number of {@code {"Log"}}, then {@code {"Result", "Message",
- * "Notified"}}. The result is {@code deployed}, {@code unchanged}, {@code failed}, or {@code retry} if the cluster was
- * unavailable or busy. The result {@code waiting} has {@code "Messages"} about the data that the commit would leave
- * behind.
+ * <p>It prints lines of JSON without secrets: any number of {@code {"Log"}} and {@code {"Digests"}}, then
+ * {@code {"Result", "Message", "Notified", "Submitted"}}. The result is one of {@link CommitDeployment.Result},
+ * {@code failed}, {@code aborted} if the new version never ran, or {@code retry} if the cluster was unavailable or
+ * busy. The result {@code waiting} has {@code "Messages"} about the data that the commit would leave behind.
  */
 public final class CommitDeployer {
     private static final int TEXT_LENGTH_MAX = 2000;
@@ -65,23 +66,26 @@ public final class CommitDeployer {
         try {
             CommitRequest request = CommitRequest.parse(line);
             try (StackApi api = new StackApi(() -> SocketEngineConnection.open(request.socket()))) {
-                boolean changed = new CommitDeployment(api, request, redactor, this::log).run();
-                finish(changed ? "deployed" : "unchanged", "", false);
+                CommitDeployment.Result result =
+                        new CommitDeployment(api, request, redactor, this::log, this::report).run();
+                finish(result.name().toLowerCase(Locale.ROOT), "");
             }
         } catch (DataLeftException e) {
             List<String> messages =
                     String.valueOf(e.getMessage()).lines().map(this::printable).toList();
             out.println(JsonText.compact(Map.of("Result", "waiting", "Messages", messages)));
+        } catch (AbortedException e) {
+            finishUpdate("aborted", String.valueOf(e.getMessage()), false);
         } catch (SafeUpdateFailedException e) {
             e.log().forEach(each -> log(e.failedService() + " | " + each));
-            finish("failed", String.valueOf(e.getMessage()), true);
+            finishUpdate(e.isAborted() ? "aborted" : "failed", String.valueOf(e.getMessage()), !e.isAborted());
         } catch (DeployFailedException e) {
-            finish("failed", e.getMessage() + explain(e.causes()), false);
+            finishUpdate("failed", e.getMessage() + explain(e.causes()), false);
         } catch (IOException e) {
             String action = e instanceof SocketException ? "failed to connect to the daemon: " : "";
-            finish(isTransient(e) ? "retry" : "failed", action + e.getMessage(), false);
+            finish(isTransient(e) ? "retry" : "failed", action + e.getMessage());
         } catch (RuntimeException e) {
-            finish("failed", "internal error: " + e, false);
+            finish("failed", "internal error: " + e);
         }
     }
 
@@ -108,9 +112,18 @@ public final class CommitDeployer {
         text.lines().forEach(line -> out.println(JsonText.compact(Map.of("Log", printable(line)))));
     }
 
-    private void finish(String result, String message, boolean notified) {
-        out.println(JsonText.compact(
-                Map.of("Result", result, "Message", printable(message.replace("\n", "; ")), "Notified", notified)));
+    private void report(List<String> digests) {
+        out.println(JsonText.compact(Map.of("Digests", digests)));
+    }
+
+    private void finish(String result, String message) {
+        out.println(JsonText.compact(Map.of("Result", result, "Message", printable(message.replace("\n", "; ")))));
+    }
+
+    private void finishUpdate(String result, String message, boolean notified) {
+        String text = printable(message.replace("\n", "; "));
+        out.println(
+                JsonText.compact(Map.of("Result", result, "Message", text, "Notified", notified, "Submitted", true)));
     }
 
     private String printable(String text) {

@@ -3,6 +3,7 @@ package io.skep.compose.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.certs.TextDecoder;
+import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.SafeDeployer;
 import io.skep.compose.deploy.ShippingOptions;
@@ -15,6 +16,7 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
@@ -27,31 +29,60 @@ import java.util.function.Consumer;
 final class CommitDeployment {
     private static final int MESSAGES_MAX = 10;
 
+    enum Result {
+        DEPLOYED,
+        /** The stack was already as the commit describes it. */
+        UNCHANGED,
+        /** The commit asks the same as the one before, so the stack was left alone. */
+        REPEATED
+    }
+
     private final StackApi api;
     private final CommitRequest request;
     private final SecretRedactor redactor;
     private final Consumer<String> log;
+    private final Consumer<List<String>> digests;
 
-    CommitDeployment(StackApi api, CommitRequest request, SecretRedactor redactor, Consumer<String> log) {
+    CommitDeployment(
+            StackApi api,
+            CommitRequest request,
+            SecretRedactor redactor,
+            Consumer<String> log,
+            Consumer<List<String>> digests) {
         this.api = api;
         this.request = request;
         this.redactor = redactor;
         this.log = log;
+        this.digests = digests;
     }
 
-    /** Returns whether the stack has changed. */
-    boolean run() throws IOException, InterruptedException {
+    Result run() throws IOException, InterruptedException {
         SafeDeployer safe = new SafeDeployer(api, log);
         Diagnostics diagnostics = new Diagnostics();
+        StoredLogins logins = new StoredLogins(request.logins(), redactor);
+        MissingImages missingImages = new MissingImages(api, logins, redactor);
+        StackModel stack;
         StackPlan plan;
         try {
-            CommitProject project = load(diagnostics);
-            // Converting first tells the redactor the secrets that a resumed update's failed task may have logged.
-            StackModel stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
-            if (safe.resume(request.stack(), request.id(), waiting(false))) {
-                return true;
+            CommitProject project = load(request.checkout(), diagnostics);
+            CommitComparison comparison = new CommitComparison(baseline(), project, digests);
+            if (comparison.hasSameFiles()) {
+                return repeated();
             }
-            plan = plan(project, stack, diagnostics);
+            // Converting first tells the redactor the secrets that a resumed update's failed task may have logged.
+            stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
+            if (safe.resume(request.stack(), request.id(), waiting(false))) {
+                return Result.DEPLOYED;
+            }
+            if (missingImages.explain(request.retryCause(), stack)) {
+                throw new AbortedException(request.retryCause());
+            }
+            CommitBuilds.Result built = build(project, stack, logins, diagnostics);
+            if (comparison.hasSameImages(built.images())) {
+                return repeated();
+            }
+            plan = new StackPlanner(api, built.stack(), options(DeployOptions.Resolve.ALWAYS, logins), diagnostics)
+                    .plan(built.images());
         } finally {
             diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));
         }
@@ -61,9 +92,33 @@ final class CommitDeployment {
             // A commit that leaves this stack alone must not fail because a service happens to be down.
             safe.deploy(plan, request.toString(), request.id(), waiting(!changed));
         } else {
-            new StackDeployer(api, log).deploy(plan, waiting(false));
+            try {
+                new StackDeployer(api, log).deploy(plan, waiting(false));
+            } catch (DeployFailedException e) {
+                // A rolling update does not pull first.
+                throw missingImages.explain(e.withCauses(), stack) ? new AbortedException(e.withCauses()) : e;
+            }
         }
-        return changed;
+        return changed ? Result.DEPLOYED : Result.UNCHANGED;
+    }
+
+    private List<String> baseline() {
+        Path checkout = request.baselineCheckout();
+        try {
+            return checkout == null
+                    ? request.baselineDigests()
+                    : List.of(
+                            CommitDigests.of(load(checkout, new Diagnostics())).withSources());
+        } catch (IOException _) {
+            // That commit was invalid.
+            return List.of();
+        }
+    }
+
+    private Result repeated() {
+        log.accept("The commit changes none of the stack's files; to deploy it anyway, run: skep stack sync --force "
+                + request.stack());
+        return Result.REPEATED;
     }
 
     /** Nobody reads this log before the stack changes. Another stack's data is only a guess, and stays that stack's. */
@@ -82,13 +137,13 @@ final class CommitDeployment {
         return new StackDeployer.Waiting(detach, true, request.timeout(), InstantSource.system(), log);
     }
 
-    private CommitProject load(Diagnostics diagnostics) throws IOException {
+    private CommitProject load(Path checkout, Diagnostics diagnostics) throws IOException {
         byte[] envFile = Base64.getDecoder().decode(request.envFile());
         redactor.addVariables(TextDecoder.isUtf16(envFile) ? TextDecoder.decode(envFile) : new String(envFile, UTF_8));
-        CheckoutFiles.normalizeModes(request.checkout());
+        CheckoutFiles.normalizeModes(checkout);
         return CommitProject.load(
                 request.stack(),
-                request.checkout(),
+                checkout,
                 request.path(),
                 request.composeFiles(),
                 envFile,
@@ -96,21 +151,23 @@ final class CommitDeployment {
                 diagnostics);
     }
 
-    private StackPlan plan(CommitProject project, StackModel stack, Diagnostics diagnostics) throws IOException {
+    private CommitBuilds.Result build(
+            CommitProject project, StackModel stack, StoredLogins logins, Diagnostics diagnostics) throws IOException {
         Map<String, BuildInputs> builds = project.builds(stack, diagnostics);
-        StoredLogins logins = new StoredLogins(request.logins(), redactor);
-        DeployOptions options = new DeployOptions(
-                true,
-                DeployOptions.Resolve.ALWAYS,
-                logins,
-                new ShippingOptions(ShippingOptions.DEFAULT_BYTES_MAX, InstantSource.system(), log, true));
         if (builds.isEmpty()) {
-            return new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
+            return new CommitBuilds.Result(stack, Map.of());
         }
         // Validate before the slow builds. No registry is asked yet, because a name may be that of a built image.
-        DeployOptions offline = new DeployOptions(true, DeployOptions.Resolve.NEVER, logins, options.shipping());
-        var _ = new StackPlanner(api, stack, offline, diagnostics).planBeforeBuilds();
-        CommitBuilds.Result built = new CommitBuilds(api, logins, log).build(stack, builds);
-        return new StackPlanner(api, built.stack(), options, diagnostics).plan(built.images());
+        var _ = new StackPlanner(api, stack, options(DeployOptions.Resolve.NEVER, logins), diagnostics)
+                .planBeforeBuilds();
+        return new CommitBuilds(api, logins, log).build(stack, builds);
+    }
+
+    private DeployOptions options(DeployOptions.Resolve resolve, StoredLogins logins) {
+        return new DeployOptions(
+                true,
+                resolve,
+                logins,
+                new ShippingOptions(ShippingOptions.DEFAULT_BYTES_MAX, InstantSource.system(), log, true));
     }
 }

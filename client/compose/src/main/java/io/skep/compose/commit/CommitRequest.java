@@ -10,12 +10,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's request to {@link CommitDeployer}.
  *
  * @param id the same when a new leader repeats the deployment
  * @param checkout a directory with the commit's files
+ * @param baselineDigests those of the commit before, unless this one is deployed in any case
+ * @param baselineCheckout the files of that commit, if its digests are unknown
+ * @param retryCause why the last attempt ended before the new version ran; empty for the first
  * @param path the project's directory or Compose file in it
  * @param mayLeaveData whether the owner has accepted that paths lose their data
  * @param timeout for the tasks to come up
@@ -28,6 +32,9 @@ record CommitRequest(
         String stack,
         String commit,
         Path checkout,
+        List<String> baselineDigests,
+        @Nullable Path baselineCheckout,
+        String retryCause,
         String path,
         List<String> composeFiles,
         boolean safe,
@@ -46,6 +53,9 @@ record CommitRequest(
                 json.text("Stack"),
                 json.text("Commit"),
                 checkout(json.text("Checkout")),
+                json.at("Baseline").strings("Digests"),
+                json.has("Baseline", "Checkout") ? checkout(json.text("Baseline", "Checkout")) : null,
+                json.text("RetryCause"),
                 json.text("Path"),
                 json.strings("ComposeFiles"),
                 json.flag("Safe"),

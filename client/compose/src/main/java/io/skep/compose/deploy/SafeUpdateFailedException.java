@@ -22,6 +22,13 @@ public final class SafeUpdateFailedException extends IOException {
         return !update.text("Phase").equals("abandoned");
     }
 
+    /** Returns whether it failed before the new version ran, and the previous one is as healthy as before. */
+    public boolean isAborted() {
+        return update.text("Phase").equals("aborted")
+                && !update.text("Error").isEmpty()
+                && update.text("RestartError").isEmpty();
+    }
+
     public String failedService() {
         return update.text("FailedService");
     }

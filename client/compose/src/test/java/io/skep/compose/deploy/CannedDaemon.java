@@ -22,7 +22,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory daemon with fixed responses for each path, regardless of the query. Other paths get status 404. */
-final class CannedDaemon implements EngineConnection.Dialer {
+public final class CannedDaemon implements EngineConnection.Dialer {
     static final String CONNECTION_LOST = "";
 
     /** The raw responses of each path. The last one is repeated. */
@@ -31,7 +31,7 @@ final class CannedDaemon implements EngineConnection.Dialer {
     private final Map<String, String> requestBodies = new HashMap<>();
     private final List<String> changes = new ArrayList<>();
 
-    void respond(String path, String yaml) throws YamlException {
+    public void respond(String path, String yaml) throws YamlException {
         respondInTurn(path, response(200, yaml));
     }
 
@@ -52,7 +52,7 @@ final class CannedDaemon implements EngineConnection.Dialer {
     }
 
     /** Returns the method and URI of each request other than a GET. */
-    List<String> changes() {
+    public List<String> changes() {
         return changes;
     }
 

@@ -65,6 +65,13 @@ public record FollowStatus(Phase phase, String error) {
         if (!stack.getFailedCommitsList().contains(stack.getHead())) {
             return null;
         }
+        GitDeployment retried = FollowedStacks.toRetry(stack);
+        if (retried != null) {
+            return new FollowStatus(
+                    Phase.FAILED,
+                    retried.getError() + "; the cluster retries for " + DeploymentRetries.PERIOD.toMinutes()
+                            + " minutes");
+        }
         return new FollowStatus(
                 FollowedStacks.waiting(stack) == null ? Phase.FAILED : Phase.WAITING,
                 stack.getDeploymentsList().stream()

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state machine of a followed stack. A poll that finds a new commit opens a deployment, which the leader's runner
  * fetches, starts and finishes. A new leader starts an unfinished deployment again.
+ *
+ * <p>A commit that leaves the stack's files as they were takes the outcome of the one before it. So it neither repeats
+ * a failed update, nor undoes a rollback.
  */
 public final class FollowTransitions {
     private static final int STACKS_MAX = 200;
@@ -135,10 +138,24 @@ public final class FollowTransitions {
 
     /** Lets the next poll deploy the branch's commit, even if it is applied or has failed. */
     private static void forgetHead(FollowedStack.Builder stack) {
+        forgetFailure(stack);
+        stack.clearHead();
+    }
+
+    private static void forgetFailure(FollowedStack.Builder stack) {
         List<String> failed = stack.getFailedCommitsList().stream()
                 .filter(commit -> !commit.equals(stack.getHead()))
                 .toList();
-        stack.clearHead().clearFailedCommits().addAllFailedCommits(failed);
+        stack.clearFailedCommits().addAllFailedCommits(failed);
+    }
+
+    /** Makes a retry due. It waits for a poll, because the branch may have moved. */
+    static void requestRetry(Transaction transaction, String name) {
+        FollowedStack.Builder next = FollowedStacks.require(transaction.state(), name).toBuilder();
+        next.getDeploymentsBuilder(0).clearRetryAt();
+        transaction.put(
+                Kind.FOLLOWED_STACK,
+                next.setPendingPolls(Math.max(1, next.getPendingPolls())).build());
     }
 
     /** Tries the commit that waits for the owner again, or the present one if it comes to wait. */
@@ -196,15 +213,31 @@ public final class FollowTransitions {
             return;
         }
         String head = poll.getHead();
+        boolean forced = stack.getHead().isEmpty();
         if (FollowedStacks.unfinished(stack) != null && latest().getCommit().equals(head)) {
-            latest().setAwaitsPoll(false);
+            latest().setAwaitsPoll(false).setForced(forced || latest().getForced());
         } else if (!head.equals(stack.getHead())) {
             cancel("the branch moved to " + FollowedStacks.abbreviate(head));
             if (!stack.getFailedCommitsList().contains(head)) {
                 open(head);
+                latest().setForced(forced);
             }
+        } else if (FollowedStacks.toRetry(stack) != null && (poll.getRequested() || !latest().hasRetryAt())) {
+            reopen();
         }
         stack.setHead(head);
+    }
+
+    /** A retry replaces the failed entry, so that it pushes no other out of the history. */
+    private void reopen() {
+        forgetFailure(stack);
+        latest().setId(transaction.version())
+                .setNumber(latest().getNumber() + 1)
+                .clearState()
+                .clearAttempts()
+                .clearFinishedAt()
+                .clearError()
+                .clearRetryAt();
     }
 
     private void open(String commit) {
@@ -225,30 +258,73 @@ public final class FollowTransitions {
     }
 
     private void finished(FollowReport.Finished result) {
-        String commit = latest().getCommit();
-        latest().setLog(result.getLog());
+        Instant retryAt = result.getAborted() ? DeploymentRetries.next(latest().build(), now) : null;
+        latest().setLog(result.getLog()).clearRetryCause().clearDigests().addAllDigests(result.getDigestsList());
         boolean outdated = result.getAwaitsOwner() && stack.getDataChanged();
         stack.clearDataChanged();
+        GitDeployment baseline = FollowedStacks.baseline(stack);
         if (outdated) {
             close(GitDeployment.State.CANCELLED, "a volume was renamed meanwhile");
             retry(stack);
-            return;
-        }
-        if (result.getError().isEmpty()) {
-            close(GitDeployment.State.SUCCEEDED, "");
-            stack.setAppliedCommit(commit)
-                    .clearAcceptedCommit()
-                    .clearAppliedServices()
+        } else if (result.getRepeated() && baseline != null) {
+            repeat(baseline);
+        } else if (result.getError().isEmpty()) {
+            succeed();
+            stack.clearAppliedServices()
                     .putAllAppliedServices(StackDrift.fingerprints(transaction.state(), stack.getId()));
+        } else if (retryAt != null) {
+            fail(result.getError());
+            latest().setRetryCause(result.getError()).setRetryAt(Times.of(retryAt));
+        } else {
+            fail(result.getError());
+            latest().setRejected(!result.getSubmitted()).setAwaitsOwner(result.getAwaitsOwner());
+            if (!wasReported()) {
+                announce(result);
+            }
+        }
+    }
+
+    /** The fingerprints stay, so that a manual change or a rollback is still shown as drift. */
+    private void repeat(GitDeployment baseline) {
+        latest().setRepeated(true);
+        if (baseline.getState() == GitDeployment.State.SUCCEEDED) {
+            succeed();
             return;
         }
-        close(GitDeployment.State.FAILED, result.getError());
-        List<String> failed = Stream.concat(Stream.of(commit), stack.getFailedCommitsList().stream())
+        latest().setLog(baseline.getLog());
+        fail(
+                baseline.getRepeated()
+                        ? baseline.getError()
+                        : "the stack's files are still those of commit "
+                                + FollowedStacks.abbreviate(baseline.getCommit()) + ", which failed: "
+                                + baseline.getError());
+    }
+
+    private void succeed() {
+        close(GitDeployment.State.SUCCEEDED, "");
+        stack.setAppliedCommit(latest().getCommit()).clearAcceptedCommit();
+    }
+
+    private void fail(String error) {
+        close(GitDeployment.State.FAILED, error);
+        List<String> failed = Stream.concat(Stream.of(latest().getCommit()), stack.getFailedCommitsList().stream())
                 .limit(FAILED_COMMITS_MAX)
                 .toList();
         stack.clearFailedCommits().addAllFailedCommits(failed);
+    }
+
+    /** Returns whether the commit before was rejected for the same files and the same reason. */
+    private boolean wasReported() {
+        GitDeployment previous = FollowedStacks.previous(stack);
+        return previous != null
+                && previous.getRejected()
+                && previous.getError().equals(latest().getError())
+                && previous.getDigestsList().equals(latest().getDigestsList());
+    }
+
+    private void announce(FollowReport.Finished result) {
+        String commit = latest().getCommit();
         if (result.getAwaitsOwner()) {
-            latest().setAwaitsOwner(true);
             NotificationOutbox.post(
                     transaction,
                     now,

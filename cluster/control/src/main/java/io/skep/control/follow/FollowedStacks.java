@@ -8,6 +8,7 @@ import io.skep.wire.FollowReport;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.FollowedStackOrBuilder;
 import io.skep.wire.GitDeployment;
+import io.skep.wire.StackUpdate;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the records of followed stacks. */
@@ -49,12 +50,71 @@ public final class FollowedStacks {
                         .orElse(null);
     }
 
+    /** Returns the deployment of the branch's commit if that has failed and will be retried, or null. */
+    public static @Nullable GitDeployment toRetry(FollowedStackOrBuilder stack) {
+        GitDeployment latest = stack.getDeploymentsCount() == 0 ? null : stack.getDeployments(0);
+        return latest != null
+                        && latest.getState() == GitDeployment.State.FAILED
+                        && !latest.getRetryCause().isEmpty()
+                        && latest.getCommit().equals(stack.getHead())
+                ? latest
+                : null;
+    }
+
+    /**
+     * Returns the deployment whose outcome the latest one takes over if it has the same files, or null if the latest
+     * one has to run.
+     */
+    public static @Nullable GitDeployment baseline(FollowedStackOrBuilder stack) {
+        GitDeployment earlier = previous(stack);
+        if (earlier == null) {
+            return null;
+        }
+        boolean settled = earlier.getState() == GitDeployment.State.FAILED
+                && !earlier.getRejected()
+                && !earlier.getAwaitsOwner()
+                && earlier.getRetryCause().isEmpty();
+        return settled || earlier.getState() == GitDeployment.State.SUCCEEDED ? earlier : null;
+    }
+
+    /** Returns the last deployment that began before the latest one; null if a user has asked for one since. */
+    static @Nullable GitDeployment previous(FollowedStackOrBuilder stack) {
+        for (int i = 1;
+                i < stack.getDeploymentsCount() && !stack.getDeployments(i - 1).getForced();
+                i++) {
+            GitDeployment each = stack.getDeployments(i);
+            if (each.getState() != GitDeployment.State.CANCELLED
+                    || each.getAttempts() > 0
+                    || !each.getRetryCause().isEmpty()) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the key of a deployment's update, by which a new leader finds it. */
+    public static String updateKey(GitDeployment deployment) {
+        return "git-" + deployment.getId();
+    }
+
+    /** Returns whether an update ended early, and belongs to a commit that is retried before anyone is notified. */
+    public static boolean isRetried(ClusterState state, StackUpdate update) {
+        FollowedStack stack = state.followedStacks().get(update.getStack());
+        GitDeployment deployment = stack == null ? null : unfinished(stack);
+        return deployment != null
+                && updateKey(deployment).equals(update.getRequest().getKey())
+                && update.getPhase() == StackUpdate.Phase.ABORTED
+                && update.getRestartError().isEmpty();
+    }
+
     /** Returns the report for a poll, or null if there is nothing to store. One of head and error is empty. */
     public static @Nullable FollowReport polled(FollowedStack stack, String head, String error) {
         boolean requested = stack.getPendingPolls() > 0;
+        GitDeployment failed = toRetry(stack);
+        boolean idle = unfinished(stack) == null && (failed == null || failed.hasRetryAt());
         // Errors contain timings, so a different text alone is not worth a write.
         boolean unchanged = error.isEmpty()
-                ? stack.getPollError().isEmpty() && head.equals(stack.getHead()) && unfinished(stack) == null
+                ? stack.getPollError().isEmpty() && head.equals(stack.getHead()) && idle
                 : error.replaceAll("\\d+ ms", "").equals(stack.getPollError().replaceAll("\\d+ ms", ""));
         return unchanged && !requested
                 ? null

@@ -22,6 +22,7 @@ import io.skep.wire.ContainerSpec;
 import io.skep.wire.FollowReport;
 import io.skep.wire.FollowSettings;
 import io.skep.wire.FollowedStack;
+import io.skep.wire.GitDeployment;
 import io.skep.wire.GitSource;
 import io.skep.wire.NotificationChannel;
 import io.skep.wire.ResourceRequirements;
@@ -29,9 +30,12 @@ import io.skep.wire.Service;
 import io.skep.wire.UpdateFollowedStacks;
 import java.net.URL;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +47,7 @@ class FollowTransitionsTest {
             ApiCaller.newBuilder().setName("ci").build();
 
     private ClusterState state = ClusterState.empty();
+    private Instant now = Instant.EPOCH;
 
     @BeforeEach
     void followAsOperator() {
@@ -112,6 +117,170 @@ class FollowTransitionsTest {
                 .containsExactly(1);
         deploy("c", "");
         assertThat(FollowFindings.of(state, state)).isEmpty();
+    }
+
+    @Test
+    void aCommitWithTheSameFilesTakesOverAFailure() {
+        run("a", files("1"));
+        run("b", files("2").setError("restored").setLog("crashed").setSubmitted(true));
+        for (String readme : List.of("c", "d")) {
+            poll(readme);
+            assertThat(baseline()).containsExactly("2");
+            finish(files("2").setRepeated(true));
+            assertThat(FollowStatus.of(state, stack()))
+                    .isEqualTo(new FollowStatus(
+                            FollowStatus.Phase.FAILED,
+                            "the stack's files are still those of commit b, which failed: restored"));
+            assertThat(stack().getDeployments(0).getLog()).isEqualTo("crashed");
+        }
+        assertThat(stack().getAppliedCommit()).isEqualTo("a");
+        assertThat(notifications()).isEqualTo(1);
+
+        sync(true);
+        poll("d");
+        assertThat(baseline()).isEmpty();
+    }
+
+    @Test
+    void aCommitWithTheSameFilesKeepsARollbackAsDrift() {
+        Service.Builder web = Service.newBuilder().setId("web");
+        web.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .setName("shop_web")
+                .putLabels(CallerPermissions.STACK_LABEL, "shop");
+        ContainerSpec.Builder container = web.getSpecBuilder().getTaskBuilder().getContainerBuilder();
+        container.setImage("web:2");
+        put(Kind.SERVICE, web.build());
+        run("a", files("1"));
+        container.setImage("web:1");
+        put(Kind.SERVICE, web.build());
+
+        poll("never fetched");
+        report(FollowReport.newBuilder().setFetchError("down"));
+        poll("b");
+        assertThat(baseline()).containsExactly("1");
+        finish(files("1").setRepeated(true));
+
+        assertThat(stack().getAppliedCommit()).isEqualTo("b");
+        assertThat(StackDrift.of(state, stack())).containsExactly("service shop_web: image web:2 -> web:1");
+    }
+
+    @Test
+    void aForcedDeploymentStaysForcedWhenTheBranchMovesFirst() {
+        run("a", files("1"));
+        sync(true);
+        poll("a");
+        report(FollowReport.newBuilder().setFetchError("down"));
+        poll("b");
+        assertThat(baseline()).isEmpty();
+    }
+
+    @Test
+    void aRejectedCommitIsTriedAgainByTheNextButReportedOnce() {
+        run("a", files("1").setError("no such secret"));
+        poll("b");
+        assertThat(baseline()).isEmpty();
+        finish(files("1").setError("no such secret"));
+        assertThat(notifications()).isEqualTo(1);
+
+        run("c", files("2").setError("no such secret"));
+        assertThat(notifications()).isEqualTo(2);
+    }
+
+    @Test
+    void anAbortedUpdateIsRetriedForHalfAnHourAndThenReportedOnce() {
+        run("a", files("1"));
+        run("b", aborted());
+        assertThat(FollowStatus.of(state, stack()).error())
+                .isEqualTo("failed to pull web:2; the cluster retries for 30 minutes");
+        List<Long> seconds = new ArrayList<>();
+        Set<String> keys = new HashSet<>();
+        while (FollowedStacks.toRetry(stack()) != null) {
+            assertThat(notifications()).isZero();
+            assertThat(FollowedStacks.polled(stack(), "b", "")).isNull();
+            awaitRetry();
+            seconds.add(now.getEpochSecond());
+            poll("b");
+            assertThat(stack().getDeployments(0).getRetryCause()).isEqualTo("failed to pull web:2");
+            keys.add(FollowedStacks.updateKey(stack().getDeployments(0)));
+            finish(aborted());
+        }
+
+        assertThat(seconds).containsExactly(10L, 20L, 40L, 80L, 160L, 320L, 620L, 920L, 1220L, 1520L, 1820L);
+        assertThat(keys).hasSameSizeAs(seconds);
+        assertThat(stack().getDeploymentsList()).hasSize(2);
+        assertThat(notifications()).isEqualTo(1);
+        poll("readme");
+        assertThat(baseline()).containsExactly("2");
+    }
+
+    @Test
+    void aRequestedPollRetriesAtOnceAndAFailedOneLosesNoRetry() {
+        run("a", aborted());
+        sync(false);
+        run("a", aborted());
+
+        awaitRetry();
+        report(Objects.requireNonNull(FollowedStacks.polled(stack(), "", "down")).toBuilder());
+        run("a", files("2"));
+
+        assertThat(FollowStatus.of(state, stack()).phase()).isEqualTo(FollowStatus.Phase.DEPLOYED);
+        assertThat(new DeploymentRetries(state).nextWake()).isNull();
+        assertThat(notifications()).isZero();
+    }
+
+    @Test
+    void theNextCommitDoesNotTakeOverAFailureThatIsRetried() {
+        run("a", aborted());
+        poll("readme");
+        assertThat(baseline()).isEmpty();
+        assertThat(new DeploymentRetries(state).nextWake()).isNull();
+    }
+
+    private static FollowReport.Finished.Builder files(String digest) {
+        return FollowReport.Finished.newBuilder().addDigests(digest);
+    }
+
+    private static FollowReport.Finished.Builder aborted() {
+        return files("2").setError("failed to pull web:2").setSubmitted(true).setAborted(true);
+    }
+
+    private void run(String commit, FollowReport.Finished.Builder result) {
+        poll(commit);
+        finish(result);
+    }
+
+    private void finish(FollowReport.Finished.Builder result) {
+        report(FollowReport.newBuilder().setStarted("subject"));
+        report(FollowReport.newBuilder().setFinished(result));
+    }
+
+    private void sync(boolean force) {
+        execute(
+                OPERATOR,
+                UpdateFollowedStacks.newBuilder()
+                        .setSync(UpdateFollowedStacks.Sync.newBuilder().setForce(force)));
+    }
+
+    /** Each retry gets a new loop, as after a leader change. */
+    private void awaitRetry() {
+        DeploymentRetries retries = new DeploymentRetries(state);
+        now = Objects.requireNonNull(retries.nextWake());
+        Transaction transaction = new Transaction(state, now);
+        retries.act(transaction, now.minusSeconds(1));
+        assertThat(transaction.isEmpty()).isTrue();
+        retries.act(transaction, now);
+        state = transaction.commit();
+        assertThat(stack().getPendingPolls()).isEqualTo(1);
+    }
+
+    private List<String> baseline() {
+        GitDeployment baseline = FollowedStacks.baseline(stack());
+        return baseline == null ? List.of() : baseline.getDigestsList();
+    }
+
+    private int notifications() {
+        return Objects.requireNonNull(state.notificationChannels().get("phone")).getOutboxCount();
     }
 
     @Test
@@ -305,9 +474,9 @@ class FollowTransitionsTest {
             command.setCaller(caller);
         }
         CommandAuthorizer.require(state, command.build());
-        Transaction transaction = new Transaction(state, Instant.EPOCH);
-        String result = FollowedStackCommands.execute(transaction, Instant.EPOCH, command.build())
-                .getId();
+        Transaction transaction = new Transaction(state, now);
+        String result =
+                FollowedStackCommands.execute(transaction, now, command.build()).getId();
         state = transaction.isEmpty() ? state : transaction.commit();
         return result;
     }

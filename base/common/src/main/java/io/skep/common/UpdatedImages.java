@@ -32,7 +32,7 @@ public final class UpdatedImages {
     public static boolean isNewerVersion(String image, String other) {
         return repository(image).equals(repository(other))
                 && VersionTag.parse(tag(image))
-                        .flatMap(version -> VersionTag.parse(tag(other)).filter(earlier -> version.follows(earlier, 1)))
+                        .flatMap(version -> VersionTag.parse(tag(other)).filter(version::follows))
                         .isPresent();
     }
 

@@ -13,6 +13,11 @@ class UpdatedImagesTest {
             notify, app:1.2.3, app:1.2.3, app:1.3.0@sha256:a, true
             patch,  app:1.2.3, app:1.2.4, app:1.2.7@sha256:a, true
             digest, docker.io/library/app, docker.io/library/app, app:latest@sha256:a, true
+            patch,  app:1.2.3-ls45, app:1.2.3-ls45, app:1.2.3-ls46@sha256:a, true
+            minor,  app:2026.12.1, app:2026.12.1, app:2027.1.0@sha256:a, true
+            minor,  app:2026-08-10, app:2026-09-01, app:2027-01-05@sha256:a, true
+            patch,  app:2.0.0-rc1, app:2.0.0-rc1, app:2.0.0@sha256:a, true
+            minor,  app:1.2.3-ls45, app:1.2.3-ls44, app:1.2.3-ls46@sha256:a, false
             notify, app,       app,       app:latest@sha256:a, false
             patch,  app:1.2.3, app:1.2.2, app:1.2.7@sha256:a, false
             patch,  app:1.2.3, app:2.0.0, app:1.2.7@sha256:a, false

@@ -122,6 +122,106 @@ class ImageUpdateStepTest {
         assertThat(advance("0").map(UpdatedImages::tag).orElse("")).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "patch, 1.2.3-ls45, 1.2.3-ls46",
+        "minor, 2026.12.1, 2027.1.0",
+        "minor, 2026-08-10, 2027-01-05",
+        "minor, 1.41.3.9314-a0bfb8370, 1.42.1.10060-4e8b05daf",
+        "patch, 16.4, 16.6",
+        "minor, version-1.2.3, version-1.3.0"
+    })
+    void installsTheNextReleaseOfCommonSchemes(String policy, String tag, String next) throws Exception {
+        deploy("web", publish(tag), policy);
+        String image = publish(next);
+        assertThat(advance("0")).contains(image);
+    }
+
+    @Test
+    void skipsStrayTagsAndFetchesTheirManifestsOnce() throws Exception {
+        registry.created = "2021-03-01T10:00:00Z";
+        registry.publish("app", "1.8.1259", "amd64", "arm64");
+        publish("1.8.1258");
+        publish("1.9.0");
+        publish("2021.3.1");
+        registry.created = "2029-12-01T10:00:00.123456789+01:00";
+        deploy("web", registry.publish("app", "1.2.2", "amd64", "arm64"), "minor");
+        assertThat(advance("0")).isEmpty();
+        assertThat(outlook()).isEqualTo(new UpdateOutlook(State.CURRENT, "", "", null));
+        assertThat(findings()).isEmpty();
+
+        registry.requests.clear();
+        assertThat(advance("1h")).isEmpty();
+        assertThat(registry.requests).isNotEmpty().noneMatch(request -> request.matches("GET .*/(manifests|blobs)/.*"));
+        String next = publish("1.3.0");
+        assertThat(advance("1h")).contains(next);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // A reproducible build, a running image from the future, and one that was rebuilt after its successor.
+        "2029-12-01T10:00:00Z, 1970-01-01T00:00:00Z",
+        "2099-01-01T00:00:00Z, 2029-12-01T10:00:00Z",
+        "2029-12-01T10:00:00Z, 2029-08-01T10:00:00Z"
+    })
+    void aDateThatProvesNothingSkipsNothing(String running, String newer) throws Exception {
+        registry.created = running;
+        deploy("web", publish("1.2.2"), "minor");
+        registry.created = newer;
+        String next = publish("1.3.0");
+        assertThat(advance("0")).contains(next);
+    }
+
+    @Test
+    void reportsTooManyStrayTags() throws Exception {
+        registry.created = "2021-03-01T10:00:00Z";
+        for (int patch = 0; patch <= 32; patch++) {
+            publish("1.5." + patch);
+        }
+        registry.created = "2029-12-01T10:00:00Z";
+        deploy("web", publish("1.2.2"), "minor");
+        assertThat(advance("0")).isEmpty();
+        assertThat(findings()).singleElement().asString().contains("more than 32 tags above 1.2.2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"notify", "digest", "patch", "minor"})
+    void namesEachMajorVersionOnce(String policy) throws Exception {
+        deploy("db", publish("16.4"), policy);
+        publish("17.0");
+        assertThat(advance("0")).isEmpty();
+        assertThat(outlook()).isEqualTo(new UpdateOutlook(State.CURRENT, "", "17.0 is outside the policy", null));
+        assertThat(findings()).singleElement().asString().contains("NOTICE", "app:17.0 is available");
+        String key = findings().getFirst().key();
+
+        publish("17.1");
+        assertThat(advance("6d")).isEmpty();
+        registry.fault = "429 Too Many Requests\r\nRetry-After: 3600";
+        assertThat(advance("1h")).isEmpty();
+        assertThat(findings()).extracting(StatusFinding::key).containsExactly(key);
+        registry.fault = "";
+        assertThat(advance("1d")).isEmpty();
+        assertThat(findings()).isEmpty();
+        assertThat(outlook().detail()).isEqualTo("17.1 is outside the policy");
+
+        publish("18.0");
+        assertThat(advance("1h")).isEmpty();
+        assertThat(findings()).extracting(StatusFinding::key).hasSize(1).doesNotContain(key);
+        deploy("db", publish("18.0"), policy);
+        assertThat(findings()).isEmpty();
+        assertThat(advance("0")).isEmpty();
+        assertThat(findings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"digest, 1.2.3", "patch, 1.2", "minor, 1"})
+    void followsATagWithoutTheTagList(String policy, String tag) throws Exception {
+        registry.listFault = "404 Not Found";
+        deploy("web", publish(tag), policy);
+        String next = publish(tag);
+        assertThat(advance("0")).contains(next);
+    }
+
     @Test
     void servicesShareRequestsAndMoveTogether() throws Exception {
         String first = publish("stable");

@@ -34,6 +34,11 @@ final class PublishingRegistry implements AutoCloseable {
     /** Unless empty, the status and headers of all responses but that to the ping. */
     volatile String fault = "";
 
+    /** The build time of the images that are published next; empty for none. */
+    String created = "";
+    /** Unless empty, the status of a request for the tag list. */
+    volatile String listFault = "";
+
     private final Process process;
     private final int port;
     private final ServerSocket proxy = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -68,7 +73,7 @@ final class PublishingRegistry implements AutoCloseable {
         String document = "";
         for (String architecture : architectures) {
             String platform = "\"os\":\"linux\",\"architecture\":\"" + architecture + "\"";
-            String config = "{" + platform + ",\"author\":\"" + ++builds
+            String config = "{" + platform + ",\"author\":\"" + ++builds + "\",\"created\":\"" + created
                     + "\",\"rootfs\":{\"type\":\"layers\",\"diff_ids\":[]}}";
             send(
                     "PUT",
@@ -136,6 +141,8 @@ final class PublishingRegistry implements AutoCloseable {
         requests.add(request);
         if (!fault.isEmpty() && !request.endsWith("/v2/")) {
             client.write(("HTTP/1.1 " + fault + end).getBytes(UTF_8));
+        } else if (!listFault.isEmpty() && request.endsWith("/tags/list")) {
+            client.write(("HTTP/1.1 " + listFault + end).getBytes(UTF_8));
         } else if (request.endsWith("/tags/list")) {
             client.write(("HTTP/1.1 200 OK\r\nLink: <" + request.substring("GET ".length()) + "?last=0>; rel=\"next\""
                             + end + "{\"tags\":[\"0\"]}")

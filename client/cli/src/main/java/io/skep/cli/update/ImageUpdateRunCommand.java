@@ -80,7 +80,8 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
         String name = service.text("Name");
         String state = service.text("State");
         if (state.equals("current")) {
-            terminal.out().println(name + ": up to date");
+            String detail = service.text("Detail");
+            terminal.out().println(name + ": up to date" + (detail.isEmpty() ? "" : "; " + detail));
         } else if (state.equals("error")) {
             fail("failed to check the image of " + name + ": " + service.text("Detail"));
         } else if (state.equals("unsuitable") || (state.equals("skipped") && !retry)) {

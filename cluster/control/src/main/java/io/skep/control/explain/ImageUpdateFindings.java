@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.common.Times;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explanation.Hint;
@@ -12,7 +13,9 @@ import io.skep.control.model.Rehearsal;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ImageCheck;
+import io.skep.wire.NewerRelease;
 import io.skep.wire.Service;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +26,8 @@ import java.util.TreeMap;
 /** Reports available images, and checks and updates that cannot proceed. A safe update reports its own failure. */
 public final class ImageUpdateFindings {
     private static final int OUTAGES_TOLERATED = 2;
+    /** Many owners stay on a major version for years, so the notice must not last that long. */
+    private static final Duration NEWER_RELEASE_SHOWN = Duration.ofDays(7);
 
     private ImageUpdateFindings() {}
 
@@ -46,6 +51,10 @@ public final class ImageUpdateFindings {
                                 new Hint("install it, and resume", "skep update run " + watched.name()))
                         .withKey("paused"));
             }
+            watched.newerRelease()
+                    .filter(release ->
+                            now.isBefore(Times.of(release.getFirstSeen()).plus(NEWER_RELEASE_SHOWN)))
+                    .ifPresent(release -> findings.add(of(watched, release)));
             ImageCheck check = watched.watch().getCheck();
             if (check.getOutages() > OUTAGES_TOLERATED) {
                 outages.putIfAbsent(UpdatedImages.registry(check.getImage()), check.getError());
@@ -78,6 +87,15 @@ public final class ImageUpdateFindings {
                                 "skep update ls --check")))
                 .withKey(registry)));
         return findings;
+    }
+
+    private static StatusFinding of(WatchedService watched, NewerRelease release) {
+        return notice(
+                        Subject.of(watched.service()),
+                        UpdatedImages.repository(watched.image()) + ":" + release.getTag()
+                                + " is available, but outside the update policy",
+                        new Hint("if you want it, read its release notes, then change the service's image", ""))
+                .withKey("release " + release.getLine());
     }
 
     private static Optional<StatusFinding> of(WatchedService watched, UpdateOutlook outlook) {

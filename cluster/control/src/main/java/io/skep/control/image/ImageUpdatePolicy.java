@@ -79,6 +79,14 @@ public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Dura
         return of(mode, settings);
     }
 
+    /** Returns whether a policy needs a version in a tag that feature level 5 does not read as one. */
+    public static boolean hasExtendedTag(ServiceSpec spec) {
+        String tag = UpdatedImages.tag(spec.getTask().getContainer().getImage());
+        return spec.getAnnotations().getLabelsOrDefault(SkepLabel.UPDATE.key(), "").strip().matches("(?i)patch|minor")
+                && VersionTag.parse(tag).isPresent()
+                && !tag.matches("[vV]?[0-9]+(\\.[0-9]+){0,3}([-_].+)?");
+    }
+
     public static Map<String, String> defaults(ClusterState state) {
         Cluster cluster = state.cluster();
         return cluster == null ? Map.of() : cluster.getImageUpdateDefaultsMap();
@@ -138,28 +146,5 @@ public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Dura
     /** Returns when an image reaches the minimum age. */
     public Instant matureAt(ImageCandidate candidate) {
         return ProtoTimes.instant(candidate.getFirstSeen()).plus(minAge);
-    }
-
-    private int fixedNumbers() {
-        return mode.equals("patch") ? 2 : 1;
-    }
-
-    /** Returns whether another tag can succeed this one. With {@code patch}, none can succeed {@code 1.2}. */
-    public boolean hasRange(String tag) {
-        return !mode.equals("digest")
-                && VersionTag.parse(tag)
-                        .filter(version -> version.numbers().size() > fixedNumbers())
-                        .isPresent();
-    }
-
-    /** Selects the successors of a tag that {@link #hasRange}, newest first. */
-    public List<String> successors(String tag, List<String> tags) {
-        VersionTag current = VersionTag.parse(tag).orElseThrow();
-        return tags.stream()
-                .flatMap(each -> VersionTag.parse(each).stream())
-                .filter(each -> each.follows(current, fixedNumbers()))
-                .sorted(VersionTag.ORDER.reversed())
-                .map(VersionTag::text)
-                .toList();
     }
 }

@@ -27,6 +27,7 @@ public record UpdateOutlook(
 
     public enum State {
         CHECKING,
+        /** The policy allows no newer image. The detail names a release outside it. */
         CURRENT,
         /** The policy only notifies. */
         AVAILABLE,
@@ -62,7 +63,12 @@ public record UpdateOutlook(
             return new UpdateOutlook(State.ERROR, "", check.getError());
         }
         if (check.getCandidatesCount() == 0) {
-            return new UpdateOutlook(State.CURRENT, "", "");
+            return new UpdateOutlook(
+                    State.CURRENT,
+                    "",
+                    watched.newerRelease()
+                            .map(release -> release.getTag() + " is outside the policy")
+                            .orElse(""));
         }
         List<ImageCandidate> usable = usable(watched, false);
         if (usable.isEmpty()) {

@@ -19,6 +19,7 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.Command;
 import io.skep.wire.ImageCandidate;
 import io.skep.wire.ImageWatch;
+import io.skep.wire.NewerRelease;
 import io.skep.wire.Node;
 import io.skep.wire.Placement;
 import io.skep.wire.Service;
@@ -93,6 +94,13 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
     public boolean isChecked() {
         return watch.getCheck().getImage().equals(image())
                 && watch.getCheck().getPolicy().equals(policy.mode());
+    }
+
+    /** Returns the newest release that the policy does not install. */
+    public Optional<NewerRelease> newerRelease() {
+        return isChecked() && watch.getCheck().hasNewerRelease()
+                ? Optional.of(watch.getCheck().getNewerRelease())
+                : Optional.empty();
     }
 
     boolean needsCheck() {

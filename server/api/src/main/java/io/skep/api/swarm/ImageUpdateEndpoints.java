@@ -16,6 +16,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.CommandResult;
+import io.skep.wire.NewerRelease;
 import io.skep.wire.UpdateImageWatches.Install;
 import java.time.Instant;
 import java.util.List;
@@ -67,6 +68,8 @@ public final class ImageUpdateEndpoints {
         out.text("Owner", watched.watch().getOwner().getName());
         out.text("Image", watched.image());
         out.text("Available", outlook.image());
+        out.text(
+                "NewerRelease", watched.newerRelease().map(NewerRelease::getTag).orElse(""));
         out.text("State", outlook.state().name().toLowerCase(Locale.ROOT));
         out.text("Detail", outlook.detail());
         if (outlook.at() != null) {

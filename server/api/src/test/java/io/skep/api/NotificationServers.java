@@ -24,15 +24,26 @@ public final class NotificationServers implements AutoCloseable {
     public static final String TOPIC = "secret-topic";
     private static final Path ROOT = Path.of("/var/cache/skep-tests/notification");
 
-    /** Prints its ports, and saves each mail as Python's parser reads it. Exits when its input closes. */
+    /**
+     * Prints its ports, and saves each mail as Python's parser reads it. Rejects the recipients that start with "gone"
+     * or "full". Exits when its input closes.
+     */
     private static final String SMTP_SERVER = """
-            import asyncio, email, email.policy, json, ssl, sys
+            import asyncio, email, email.policy, json, os, ssl, sys
             from aiosmtpd.smtp import SMTP, AuthResult
             address, user, password = sys.argv[1:]
             tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
             tls.load_cert_chain("cert.pem", "key.pem")
 
             class Mailbox:
+                async def handle_RCPT(self, server, session, envelope, recipient, options):
+                    if recipient.startswith("gone"):
+                        return "550 5.1.1 No such user"
+                    if recipient.startswith("full") and not os.path.exists("emptied"):
+                        return "452 4.2.2 Mailbox full"
+                    envelope.rcpt_tos.append(recipient)
+                    return "250 OK"
+
                 async def handle_DATA(self, server, session, envelope):
                     mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
                     body = "\\n".join(mail.get_content().splitlines())
@@ -125,6 +136,11 @@ public final class NotificationServers implements AutoCloseable {
     /** Returns the URL for {@code smtp} (STARTTLS), {@code smtps}, or {@code smtp+insecure}, which needs no login. */
     public String smtpUrl(String scheme) {
         return scheme + "://" + address + ":" + smtpPorts.number(scheme);
+    }
+
+    /** Lets the recipients that start with "full" get mail. */
+    public void emptyMailboxes() throws IOException {
+        Files.writeString(directory.resolve("emptied"), "");
     }
 
     public Path certificateFile() {

@@ -36,7 +36,7 @@ final class ChannelWorker {
 
     /** See {@link NotificationSender#send}. */
     interface Sender {
-        String send(ChannelSettings settings, Notification message) throws InterruptedException;
+        SendResult send(ChannelSettings settings, Notification message) throws InterruptedException;
     }
 
     private final ClusterAccess cluster;
@@ -51,6 +51,8 @@ final class ChannelWorker {
 
     /** Prevents a duplicate if recording the delivery fails. */
     private String deliveredId = "";
+
+    private SendResult deliveredResult = SendResult.SUCCESS;
 
     ChannelWorker(ClusterAccess cluster, String nodeId, String name, Sender sender, InstantSource steadyClock) {
         this.cluster = cluster;
@@ -89,7 +91,7 @@ final class ChannelWorker {
             track(state, members, channel);
         }
         Notification alarm = quorumAlarm.pending(state, members, channel, cluster.now());
-        if (alarm != null && mayAttempt() && attempt(alarm).isEmpty()) {
+        if (alarm != null && mayAttempt() && attempt(alarm).delivered()) {
             quorumAlarm.delivered();
         }
         emptyOutbox();
@@ -99,12 +101,12 @@ final class ChannelWorker {
         NotificationChannel channel = mayAttempt() ? confirmedChannel() : null;
         if (channel != null) {
             Instant next = steadyClock.instant().plus(HEARTBEAT_PERIOD);
-            String error = attempt(Notification.getDefaultInstance());
-            if (error.isEmpty() || nextAttempt.isAfter(next)) {
+            SendResult result = attempt(Notification.getDefaultInstance());
+            if (result.delivered() || nextAttempt.isAfter(next)) {
                 nextAttempt = next;
             }
-            if (!error.equals(channel.getError())) {
-                recordDelivery("", error);
+            if (!result.error().equals(channel.getError())) {
+                recordDelivery("", result);
             }
         }
     }
@@ -125,12 +127,13 @@ final class ChannelWorker {
                 return;
             }
             Notification message = channel.getOutbox(0);
-            String error = message.getId().equals(deliveredId) ? "" : attempt(message);
-            if (error.isEmpty()) {
+            SendResult result = message.getId().equals(deliveredId) ? deliveredResult : attempt(message);
+            if (result.delivered()) {
                 deliveredId = message.getId();
+                deliveredResult = result;
             }
-            if (error.isEmpty() || !error.equals(channel.getError())) {
-                recordDelivery(message.getId(), error);
+            if (result.delivered() || !result.error().equals(channel.getError())) {
+                recordDelivery(message.getId(), result);
             }
         }
     }
@@ -145,18 +148,18 @@ final class ChannelWorker {
                 : null;
     }
 
-    private String attempt(Notification message) throws InterruptedException {
-        String error = sender.send(settings, message);
-        if (error.isEmpty()) {
+    private SendResult attempt(Notification message) throws InterruptedException {
+        SendResult result = sender.send(settings, message);
+        if (result.delivered()) {
             endBackoff();
-            return error;
+            return result;
         }
         if (retryDelay.equals(PERIOD)) {
-            LOG.warn("notifications: channel {}: {}; retrying", name, error);
+            LOG.warn("notifications: channel {}: {}; retrying", name, result.error());
         }
         nextAttempt = steadyClock.instant().plus(retryDelay);
         retryDelay = Collections.min(List.of(retryDelay.multipliedBy(2), RETRY_MAX));
-        return error;
+        return result;
     }
 
     private void endBackoff() {
@@ -181,11 +184,12 @@ final class ChannelWorker {
         return channel != null && channel.getOutboxCount() > 0;
     }
 
-    private void recordDelivery(String messageId, String error) {
+    private void recordDelivery(String messageId, SendResult result) {
         store(UpdateNotifications.newBuilder()
                 .setDelivery(UpdateNotifications.Delivery.newBuilder()
                         .setMessageId(messageId)
-                        .setError(error)));
+                        .setError(result.error())
+                        .setPartial(result.delivered() && !result.error().isEmpty())));
     }
 
     private void store(UpdateNotifications.Builder change) {

@@ -9,6 +9,7 @@ import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -33,24 +34,29 @@ public final class NotificationSender {
         this.hostCertificates = hostCertificates;
     }
 
-    /** Returns why the delivery failed, without any secret, or an empty string after a success. */
-    public String send(ChannelSettings settings, Notification message) throws InterruptedException {
-        FutureTask<Boolean> attempt = new FutureTask<>(() -> {
+    public SendResult send(ChannelSettings settings, Notification message) throws InterruptedException {
+        FutureTask<String> attempt = new FutureTask<>(() -> {
             if (settings.getType() == ChannelSettings.Type.SMTP) {
-                MailDelivery.send(settings, message, sockets(settings), TIMEOUT);
-            } else {
-                HttpDelivery.send(settings, message, sockets(settings), TIMEOUT);
+                return MailDelivery.send(settings, message, sockets(settings), TIMEOUT);
             }
-            return true;
+            HttpDelivery.send(settings, message, sockets(settings), TIMEOUT);
+            return "";
         });
         // Interrupting a virtual thread closes its socket, also if the server keeps sending slowly.
         Thread.ofVirtual().name("notify-send").start(attempt);
         try {
-            attempt.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            return "";
+            String rejections = attempt.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            return rejections.isEmpty()
+                    ? SendResult.SUCCESS
+                    : new SendResult(
+                            true,
+                            NotificationText.line(
+                                    "not all recipients got the mail: " + withoutSecrets(rejections, settings)));
         } catch (ExecutionException | TimeoutException e) {
-            return NotificationText.line("failed to send to " + ChannelValidation.target(settings) + ": "
-                    + withoutSecrets(reason(e), settings));
+            return new SendResult(
+                    false,
+                    NotificationText.line("failed to send to " + ChannelValidation.target(settings) + ": "
+                            + withoutSecrets(reason(e), settings)));
         } finally {
             attempt.cancel(true);
         }
@@ -87,7 +93,11 @@ public final class NotificationSender {
     /** A library's or a server's text may repeat the request. */
     private static String withoutSecrets(String text, ChannelSettings settings) {
         String result = text;
-        for (String secret : List.of(settings.getUrl(), settings.getToken(), settings.getPassword())) {
+        URI url = URI.create(settings.getUrl());
+        // Some formats change the URL, but keep its path or its query.
+        String path = url.getRawPath().length() > 1 ? url.getRawPath() : "";
+        String query = Objects.requireNonNullElse(url.getRawQuery(), "");
+        for (String secret : List.of(settings.getUrl(), path, query, settings.getToken(), settings.getPassword())) {
             result = secret.isEmpty() ? result : result.replace(secret, "***");
         }
         return result;

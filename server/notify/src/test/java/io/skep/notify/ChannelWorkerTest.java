@@ -117,6 +117,26 @@ final class ChannelWorkerTest {
     }
 
     @Test
+    void aMessageThatSomeRecipientsGotIsNotRepeatedAndKeepsItsError() throws InterruptedException {
+        channels.error = "rejected gone@example.org";
+        channels.partial = true;
+        channels.post("first");
+        channels.post("second");
+        manager.failWrites(new CommandException(CommandException.Code.UNAVAILABLE, "no leader"));
+        assertThatThrownBy(worker::step).hasMessage("no leader");
+        manager.failWrites(null);
+        run(ofMinutes(10));
+        assertThat(channels.titles()).containsExactly("stack shop: first", "stack shop: second");
+        assertThat(channels.get("hook").getOutboxList()).isEmpty();
+        assertThat(channels.get("hook").getError()).isEqualTo("rejected gone@example.org");
+
+        channels.error = "";
+        channels.post("third");
+        worker.step();
+        assertThat(channels.get("hook").getError()).isEmpty();
+    }
+
+    @Test
     void theFailureOfAnotherChannelIsAnnounced() throws InterruptedException {
         channels.put("other", ChannelSettings.Type.WEBHOOK, "second");
         manager.change(transaction -> transaction.put(

@@ -25,6 +25,9 @@ final class Channels implements ChannelWorker.Sender {
     /** The result of each attempt. */
     volatile String error = "";
 
+    /** Whether some recipients get a message despite the error. */
+    volatile boolean partial;
+
     private final FakeManager manager;
 
     Channels(FakeManager manager) {
@@ -33,12 +36,12 @@ final class Channels implements ChannelWorker.Sender {
 
     /** A server named "slow" never responds. */
     @Override
-    public String send(ChannelSettings settings, Notification message) throws InterruptedException {
+    public SendResult send(ChannelSettings settings, Notification message) throws InterruptedException {
         if (settings.getUrl().contains("slow")) {
             manager.hang();
         }
         attempts.add(message);
-        return error;
+        return new SendResult(error.isEmpty() || partial, error);
     }
 
     List<String> titles() {

@@ -85,11 +85,13 @@ final class NotificationSenderTest {
 
     private String send(ChannelSettings.Type type) throws InterruptedException {
         return sender.send(
-                ChannelSettings.newBuilder()
-                        .setType(type)
-                        .setUrl("http://127.0.0.1:" + server.getAddress().getPort() + "/base/private")
-                        .setToken("honey")
-                        .build(),
-                MESSAGE);
+                        ChannelSettings.newBuilder()
+                                .setType(type)
+                                .setUrl("http://127.0.0.1:"
+                                        + server.getAddress().getPort() + "/base/private")
+                                .setToken("honey")
+                                .build(),
+                        MESSAGE)
+                .error();
     }
 }

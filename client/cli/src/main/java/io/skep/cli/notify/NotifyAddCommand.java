@@ -42,7 +42,10 @@ final class NotifyAddCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "NAME", description = "Name of the channel")
     private String name = "";
 
-    @Parameters(index = "1", paramLabel = "TYPE", description = "ntfy, webhook, smtp or heartbeat")
+    @Parameters(
+            index = "1",
+            paramLabel = "TYPE",
+            description = "ntfy, gotify, discord, slack, telegram, webhook, smtp or heartbeat")
     private String type = "";
 
     @Parameters(

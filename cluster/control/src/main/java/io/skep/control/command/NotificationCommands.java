@@ -98,7 +98,7 @@ public final class NotificationCommands {
             return;
         }
         NotificationChannel.Builder next = channel.toBuilder().setError(delivery.getError());
-        if (!awaited.isEmpty() && delivery.getError().isEmpty()) {
+        if (!awaited.isEmpty() && (delivery.getError().isEmpty() || delivery.getPartial())) {
             next.removeOutbox(0).setLastSent(Times.of(now));
         }
         transaction.put(Kind.NOTIFICATION_CHANNEL, next.build());

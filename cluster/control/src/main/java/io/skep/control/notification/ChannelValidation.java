@@ -11,6 +11,8 @@ import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -24,6 +26,7 @@ public final class ChannelValidation {
     private static final Pattern TOPIC_PATH = Pattern.compile(".*/[\\w-]{1,64}");
     private static final Pattern TOKEN = Pattern.compile("[!-~]*");
     private static final Pattern MAILBOX = Pattern.compile("[\\w.!#$%&'*+/=?^{|}~-]{1,64}@[a-zA-Z0-9.-]{1,253}");
+    private static final String NO_LOGIN = "this type takes no login, because its token is part of the URL";
 
     private ChannelValidation() {}
 
@@ -104,6 +107,34 @@ public final class ChannelValidation {
                 settings.getType() != ChannelSettings.Type.NTFY
                         || (TOPIC_PATH.matcher(url.getRawPath()).matches() && url.getRawQuery() == null),
                 "the URL must end with a topic of up to 64 letters, digits, hyphens or underscores, as in https://ntfy.sh/TOPIC");
+        validateChat(settings, url);
+    }
+
+    private static void validateChat(ChannelSettings settings, URI url) {
+        Map<String, String> query = ChatUrls.query(url);
+        boolean withoutLogin =
+                settings.getToken().isEmpty() && settings.getUsername().isEmpty();
+        switch (settings.getType()) {
+            case DISCORD, SLACK -> {
+                require(withoutLogin, NO_LOGIN);
+                require(url.getRawPath().length() > 1, "the URL has no path; copy the whole URL of the webhook");
+            }
+            case TELEGRAM -> {
+                require(withoutLogin, NO_LOGIN);
+                require(
+                        ChatUrls.isTelegram(url) && query.containsKey("chat_id"),
+                        "the URL must have the form https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT");
+                require(
+                        Set.of("chat_id", "message_thread_id", "disable_notification")
+                                .containsAll(query.keySet()),
+                        "the URL can have only the parameters chat_id, message_thread_id and disable_notification");
+            }
+            case GOTIFY ->
+                require(
+                        settings.getToken().isEmpty() == query.containsKey("token"),
+                        "the type gotify needs an application's token, either as the token or in the URL, as in https://HOST/message?token=TOKEN");
+            default -> {}
+        }
     }
 
     private static void validateMail(ChannelSettings settings, URI url) {

@@ -13,6 +13,7 @@ import io.skep.control.notification.NotificationText;
 import io.skep.linux.HostCertificates;
 import io.skep.manager.ClusterAccess;
 import io.skep.notify.NotificationSender;
+import io.skep.notify.SendResult;
 import io.skep.store.ClusterState;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;
@@ -76,12 +77,17 @@ public final class NotificationEndpoints {
     private static ChannelSettings settings(JsonIn in) {
         ChannelSettings.Type type = switch (in.lowerText("Type")) {
             case "ntfy" -> ChannelSettings.Type.NTFY;
+            case "discord" -> ChannelSettings.Type.DISCORD;
+            case "slack" -> ChannelSettings.Type.SLACK;
+            case "telegram" -> ChannelSettings.Type.TELEGRAM;
+            case "gotify" -> ChannelSettings.Type.GOTIFY;
             case "webhook" -> ChannelSettings.Type.WEBHOOK;
             case "smtp" -> ChannelSettings.Type.SMTP;
             case "heartbeat" -> ChannelSettings.Type.HEARTBEAT;
             default ->
                 throw new ApiException(
-                        400, "invalid notification channel: the type must be ntfy, webhook, smtp or heartbeat");
+                        400,
+                        "invalid notification channel: the type must be ntfy, gotify, discord, slack, telegram, webhook, smtp or heartbeat");
         };
         long delaySeconds = in.has("DelaySeconds") ? in.number("DelaySeconds") : DELAY_DEFAULT.toSeconds();
         if (type == ChannelSettings.Type.HEARTBEAT && delaySeconds != DELAY_DEFAULT.toSeconds()) {
@@ -112,8 +118,8 @@ public final class NotificationEndpoints {
 
     private Reply test(String name) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
-        ChannelSettings settings =
-                NotificationCommands.require(cluster.read(), name).getSettings();
+        NotificationChannel channel = NotificationCommands.require(cluster.read(), name);
+        ChannelSettings settings = channel.getSettings();
         Notification message = NotificationText.message(
                         Notification.Event.TEST,
                         Notification.Severity.INFO,
@@ -123,7 +129,16 @@ public final class NotificationEndpoints {
                 .toBuilder()
                 .setId(name + "-" + UUID.randomUUID())
                 .build();
-        String error = new NotificationSender(new HostCertificates(System.getenv())).send(settings, message);
-        return error.isEmpty() ? Reply.empty(204) : Reply.error(502, error);
+        SendResult result = new NotificationSender(new HostCertificates(System.getenv())).send(settings, message);
+        // No retry follows a mail that some recipients got, so its error would stay until the next message.
+        if (settings.getType() == ChannelSettings.Type.SMTP
+                && result.delivered()
+                && channel.getOutboxCount() == 0
+                && !result.error().equals(channel.getError())) {
+            store(UpdateNotifications.newBuilder()
+                    .setChannel(name)
+                    .setDelivery(UpdateNotifications.Delivery.newBuilder().setError(result.error())));
+        }
+        return result.error().isEmpty() ? Reply.empty(204) : Reply.error(502, result.error());
     }
 }

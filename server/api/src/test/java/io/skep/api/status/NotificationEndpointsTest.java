@@ -114,7 +114,9 @@ class NotificationEndpointsTest {
     private void send(Notification message) throws InterruptedException {
         ChannelSettings settings =
                 NotificationCommands.require(cluster.read(), "one").getSettings();
-        assertThat(new NotificationSender(new HostCertificates(Map.of())).send(settings, message))
+        assertThat(new NotificationSender(new HostCertificates(Map.of()))
+                        .send(settings, message)
+                        .error())
                 .isEmpty();
     }
 
@@ -178,6 +180,42 @@ class NotificationEndpointsTest {
         assertThat(test("smtp", plain.replace("+insecure", ""))).contains("502", "STARTTLS");
         assertThat(test("smtp", plain, "Username", "", "Password", "")).isEqualTo("204");
         assertThat(servers.mails()).hasSize(before + 3);
+    }
+
+    @Test
+    void aRejectedRecipientIsNamedAndTheOthersGetTheMail() throws IOException {
+        int before = servers.mails().size();
+        String url = servers.smtpUrl("smtp");
+        assertThat(test("smtp", url, "To", List.of("gone@example.org", "gone..too@example.org")))
+                .contains("502", "failed to send", "rejected gone@example.org, gone..too@example.org: 550 5.1.1");
+        assertThat(servers.mails()).hasSize(before);
+
+        for (String rejected : List.of("gone@example.org", "gone..too@example.org", "full@example.org")) {
+            assertThat(test("smtp", url, "To", List.of(rejected, "a@example.org")))
+                    .contains("502", "not all recipients got the mail: the server rejected " + rejected + ": ");
+            assertThat(servers.mails()).hasSize(++before);
+            assertThat(servers.mails().getLast().to()).containsExactly("a@example.org");
+        }
+        assertThat(request("GET", "/skep/notifications", Map.of())).contains("Mailbox full");
+        servers.emptyMailboxes();
+        assertThat(request("POST", CHANNEL + "/test", Map.of())).isEqualTo("204");
+        assertThat(request("GET", "/skep/notifications", Map.of())).contains("\"Error\":\"\"");
+    }
+
+    @Test
+    void listsAChatChannelWithoutTheTokenInItsUrl() {
+        Map.of(
+                        "discord", "/api/webhooks/1/honey",
+                        "slack", "/services/T1/B1/honey",
+                        "telegram", "/bot1:honey/sendMessage?chat_id=1",
+                        "gotify", "?token=honey")
+                .forEach((type, path) -> {
+                    assertThat(request("PUT", CHANNEL, Map.of("Type", type, "URL", "http://127.0.0.1" + path)))
+                            .startsWith("200");
+                    assertThat(request("GET", "/skep/notifications", Map.of()))
+                            .contains("\"Type\":\"" + type + "\"", "\"Target\":\"http://127.0.0.1\"")
+                            .doesNotContain("honey");
+                });
     }
 
     @Test

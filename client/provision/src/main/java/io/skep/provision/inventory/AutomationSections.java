@@ -116,8 +116,10 @@ public record AutomationSections(
 
     private static String channelType(YamlValue value) throws YamlException {
         String type = value.asText("type").toLowerCase(Locale.ROOT);
-        if (!type.matches("ntfy|webhook|smtp|heartbeat")) {
-            throw value.position().error("invalid type \"" + type + "\": expected ntfy, webhook, smtp or heartbeat");
+        if (!type.matches("ntfy|gotify|discord|slack|telegram|webhook|smtp|heartbeat")) {
+            throw value.position()
+                    .error("invalid type \"" + type
+                            + "\": expected ntfy, gotify, discord, slack, telegram, webhook, smtp or heartbeat");
         }
         return type;
     }

@@ -80,6 +80,10 @@ class AutomationSectionsTest {
             notifications: {a: {type: ntfy, url: u, token: honey}}     | name that with token-file
             notifications: {a: {type: smtp, url: "smtp://a:honey@b"}}  | the url contains credentials
             notifications: {a: {type: ntfy}}                           | either url or url-file
+            notifications: {a: {type: gotify}}                         | either url or url-file
+            notifications: {a: {type: Discord}}                        | either url or url-file
+            notifications: {a: {type: slack}}                          | either url or url-file
+            notifications: {a: {type: telegram}}                       | either url or url-file
             notifications: {a: {type: sms, url: u}}                    | invalid type "sms"
             stacks: {a: {url: "https://honey@forge/blog"}}             | the url contains credentials
             stacks: {a: {url: u, interval: often}}                     | invalid interval "often"

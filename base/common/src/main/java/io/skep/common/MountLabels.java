@@ -52,6 +52,13 @@ public final class MountLabels {
         return SYSTEM_PATH.matcher(normalized(path)).matches();
     }
 
+    /** Returns whether a bind mount passes the engine's API socket, or the directory of a scoped one. */
+    public static boolean isDockerSocket(String source, String target) {
+        return source.endsWith("/docker.sock")
+                || target.endsWith("/docker.sock")
+                || source.startsWith("/var/lib/skep/sockets/");
+    }
+
     /** Returns an absolute path without repeated and trailing slashes and without dot segments. */
     public static String normalized(String path) {
         Deque<String> segments = new ArrayDeque<>();

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * Resolves DNS names for one container, within the networks that it is attached to. Thread-safe.
  *
  * <p>Other containers find a task only while it is healthy, but its health check may call its own service. So until a
- * task is announced, and after it is withdrawn, its service's names resolve to the task itself.
+ * task is announced, and after it is withdrawn, its service's names resolve to the task itself. For the only replica of
+ * a {@link TaskDnsNames#bindable} service they always do.
  */
 final class ContainerResolver implements EmbeddedDnsServer.Resolver {
     private static final String TASKS = "tasks.";
@@ -80,16 +81,26 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
         boolean service = task.isServiceName(own.getNetworkId(), name);
         boolean tasks =
                 name.startsWith(TASKS) && task.isServiceName(own.getNetworkId(), name.substring(TASKS.length()));
-        if (!(service || tasks) || isServing(own)) {
+        boolean bindable = service && task.bindable() && isOnlyReplica(own, name);
+        if (!bindable && (!(service || tasks) || isServing(own))) {
             return lookUp(own, name);
         }
         Set<InetAddress> found = new LinkedHashSet<>();
         SandboxEndpoints.addresses(own).forEach(address -> found.add(Subnet.address(address)));
         // The virtual IP would let another task answer the health check. A list of tasks also serves to find peers.
-        if (!(service && task.virtualIp() && store.isOverlay(own.getNetworkId()))) {
+        if (!bindable && !(service && task.virtualIp() && store.isOverlay(own.getNetworkId()))) {
             found.addAll(lookUp(own, name));
         }
         return List.copyOf(found);
+    }
+
+    /** A task is named SERVICE.SLOT.ID, and a start-first update runs two tasks of one slot. */
+    private boolean isOnlyReplica(SandboxEndpoint own, String serviceName) {
+        String slot = client.containerName().substring(0, client.containerName().lastIndexOf('.') + 1);
+        return store.isOverlay(own.getNetworkId())
+                && networks.cluster().addresses(own.getNetworkId(), TASKS + serviceName).stream()
+                        .flatMap(address -> networks.cluster().name(own.getNetworkId(), address).stream())
+                        .allMatch(other -> other.startsWith(slot));
     }
 
     private boolean isServing(SandboxEndpoint own) {

@@ -367,7 +367,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             return SandboxObservation.UNKNOWN;
         }
         return joined
-                ? new SandboxObservation(observer.sockets(withUdp), List.of(), "")
+                ? new SandboxObservation(observer.sockets(withUdp), List.of(), "", Set.of())
                 : observer.observe(withUdp, ownSetup);
     }
 

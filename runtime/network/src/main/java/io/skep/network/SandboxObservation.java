@@ -2,6 +2,7 @@ package io.skep.network;
 
 import io.skep.network.kernel.NamespaceProbe.BoundSocket;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param sockets without those of the embedded DNS server; null if they are unknown, as on the host's network
  * @param problems the differences that remain, such as "interface eth0 is down"
  * @param publishedAddress the IPv4 address that its published ports lead to, or empty
+ * @param forwardedPorts the TCP ports that lead on from there to the address of their listener
  */
-public record SandboxObservation(@Nullable List<BoundSocket> sockets, List<String> problems, String publishedAddress) {
-    public static final SandboxObservation UNKNOWN = new SandboxObservation(null, List.of(), "");
+public record SandboxObservation(
+        @Nullable List<BoundSocket> sockets,
+        List<String> problems,
+        String publishedAddress,
+        Set<Integer> forwardedPorts) {
+    public static final SandboxObservation UNKNOWN = new SandboxObservation(null, List.of(), "", Set.of());
 }

@@ -25,6 +25,7 @@ final class SandboxObserver implements AutoCloseable {
     private final Networks networks;
     private final LiveSandbox live;
     private final NamespaceProbe probe;
+    private final ListenerForwarding forwarding;
     private boolean linksDue = true;
     private boolean rulesDue;
     private List<String> problems = List.of();
@@ -32,6 +33,7 @@ final class SandboxObserver implements AutoCloseable {
     SandboxObserver(Networks networks, LiveSandbox live) throws IOException {
         this.networks = networks;
         this.live = live;
+        this.forwarding = new ListenerForwarding(networks.store(), live);
         this.probe = NamespaceProbe.open(live.requireNamespace());
     }
 
@@ -45,15 +47,22 @@ final class SandboxObserver implements AutoCloseable {
     SandboxObservation observe(boolean withUdp, BooleanSupplier ownSetup) throws IOException {
         linksDue |= probe.haveLinksChanged();
         rulesDue |= probe.haveRulesChanged();
+        boolean rulesChanged = rulesDue;
         if (linksDue || rulesDue) {
             var _ = live.whileStable(() -> reconcile(ownSetup));
         }
+        List<BoundSocket> sockets = sockets(withUdp);
+        TaskDnsNames task = networks.taskNames(live.containerName()).orElse(null);
+        if (task != null && task.bindable() && !task.ports().isEmpty()) {
+            var _ = live.whileStable(() -> forwarding.reconcile(task.ports(), sockets, rulesChanged));
+        }
         return new SandboxObservation(
-                sockets(withUdp),
+                sockets,
                 problems,
                 live.publishedEndpoint()
                         .map(endpoint -> endpoint.getSettings().getIpAddress())
-                        .orElse(""));
+                        .orElse(""),
+                forwarding.tcpPorts());
     }
 
     private void reconcile(BooleanSupplier ownSetup) throws IOException {

@@ -4,6 +4,8 @@ import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
 import io.skep.common.EngineException;
+import io.skep.common.Times;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerState;
@@ -19,6 +21,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +54,10 @@ final class EngineController implements TaskController {
     private volatile boolean pulled;
 
     private volatile String pullFailure = "";
+
+    /** Set once, because the output of a health check may vary, and each new status is a Raft write. */
+    private volatile String firstStartStatus = "";
+
     private volatile @Nullable TaskObserver observer;
     private volatile Runnable statusListener = () -> {};
 
@@ -372,17 +379,33 @@ final class EngineController implements TaskController {
                 throw e;
             }
         }
+        if (ComposeBehaviour.appliesTo(task) && found.record().getState().hasHealth()) {
+            executor.networks().announceStarting(task, found);
+        }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
         ContainerState started = found.record().getState();
         failIfStoppedAtShutdown(started);
         // A moment in the running state would release dependents, and let a start-first update stop the old task.
         if (started.hasHealth() && !isRunning(started)) {
+            failIfStoppedByUser(started);
             throw started.getExitCode() == 0 ? TaskFailure.completedWhileStarting() : exited(started);
         }
         if (isUnhealthy(started)) {
-            throw stopUnhealthy(found, started);
+            throw isInFirstStart(started) ? notHealthyYet(started) : stopUnhealthy(found, started);
         }
         announce(found);
+    }
+
+    private boolean isInFirstStart(ContainerState state) {
+        return ComposeBehaviour.appliesTo(task)
+                && Instant.now().isBefore(Times.of(state.getStartedAt()).plus(ComposeBehaviour.FIRST_START));
+    }
+
+    private TaskFailure notHealthyYet(ContainerState state) {
+        if (firstStartStatus.isEmpty()) {
+            firstStartStatus = ExitReasons.notHealthyYet(state);
+        }
+        return TaskFailure.waiting(firstStartStatus);
     }
 
     private TaskFailure exited(ContainerState state) {
@@ -440,6 +463,17 @@ final class EngineController implements TaskController {
         }
         if (state.getExitCode() != 0) {
             throw exited(state);
+        }
+        failIfStoppedByUser(state);
+    }
+
+    /** Otherwise the managers could take the task for a setup service that has done its work. */
+    private void failIfStoppedByUser(ContainerState state) throws TaskFailure {
+        if (state.getStoppedByUser()
+                && state.getExitCode() == 0
+                && ComposeBehaviour.appliesTo(task)
+                && !task.getSpec().hasRestart()) {
+            throw TaskFailure.shutDown("its container was stopped");
         }
     }
 

@@ -1,7 +1,9 @@
 package io.skep.task;
 
 import io.skep.common.ControlCharacters;
+import io.skep.common.HumanDuration;
 import io.skep.common.TaskErrors;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.HealthProbe;
 
@@ -14,11 +16,22 @@ final class ExitReasons {
 
     /** Returns the reason for stopping an unhealthy container, with the end of its last failed check's output. */
     static String unhealthy(ContainerState state) {
+        return withLastFailure(TaskErrors.UNHEALTHY, state);
+    }
+
+    /** Returns the status of a task that is given more time to become healthy. */
+    static String notHealthyYet(ContainerState state) {
+        return withLastFailure(
+                TaskErrors.NOT_HEALTHY_YET + ", for at most " + HumanDuration.format(ComposeBehaviour.FIRST_START),
+                state);
+    }
+
+    private static String withLastFailure(String text, ContainerState state) {
         return state.getHealth().getProbesList().reversed().stream()
                 .filter(probe -> probe.getExitCode() != 0)
                 .findFirst()
-                .map(probe -> TaskErrors.UNHEALTHY + ": " + describe(probe))
-                .orElse(TaskErrors.UNHEALTHY);
+                .map(probe -> text + ": " + describe(probe))
+                .orElse(text);
     }
 
     private static String describe(HealthProbe probe) {

@@ -1,6 +1,8 @@
 package io.skep.task;
 
 import io.skep.common.Subnet;
+import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.TaskPorts;
 import io.skep.network.TaskDnsNames;
 import io.skep.network.overlay.EndpointAnnouncement;
 import io.skep.network.service.ServiceNetwork;
@@ -43,6 +45,19 @@ final class TaskAnnouncement {
                 ingress ? outside : null);
     }
 
+    /** Builds the announcement of a task that is not healthy yet. It has all aliases, and no published ports. */
+    static EndpointAnnouncement starting(Task task, NetworkAttachment attachment) {
+        return new EndpointAnnouncement(
+                TaskTemplates.name(task),
+                Set.of(),
+                task.getServiceAnnotations().getName(),
+                task.getServiceId(),
+                Set.copyOf(attachment.getAliasesList()),
+                virtualIp(task, attachment.getNetwork().getId()),
+                List.of(),
+                null);
+    }
+
     /** Returns the aliases that are in the task's spec, and therefore never change. */
     private static Set<String> fixedAliases(Task task, NetworkAttachment attachment) {
         return task.getSpec().getNetworksList().stream()
@@ -67,10 +82,14 @@ final class TaskAnnouncement {
                 aliases.put(attachment.getNetwork().getId(), Set.copyOf(attachment.getAliasesList()));
             }
         }
+        Set<Integer> ports = TaskPorts.served(task);
+        ports.addAll(TaskPorts.published(task, PortConfig.Protocol.UDP));
         return new TaskDnsNames(
                 task.getServiceAnnotations().getName(),
                 aliases,
-                task.getEndpoint().getVirtualIpsCount() > 0);
+                task.getEndpoint().getVirtualIpsCount() > 0,
+                ComposeBehaviour.appliesTo(task),
+                ports);
     }
 
     private static @Nullable InetAddress virtualIp(Task task, String networkId) {

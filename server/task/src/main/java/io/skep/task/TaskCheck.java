@@ -80,7 +80,7 @@ final class TaskCheck {
                         .toList();
         checkProcess(record, usage, reachable, broken);
         if (task.getNetworkTaskId().isEmpty()) {
-            checkPorts(task, network.publishedAddress(), reachable, broken);
+            checkPorts(task, network, reachable, broken);
         }
         return new Result(sockets == null ? null : listening(sockets), broken);
     }
@@ -202,7 +202,8 @@ final class TaskCheck {
     }
 
     /** Checks that each published port with a listener leads to it. The host's reconciler keeps their rules. */
-    private void checkPorts(Task task, String target, List<BoundSocket> sockets, List<BrokenStep> broken) {
+    private void checkPorts(Task task, SandboxObservation network, List<BoundSocket> sockets, List<BrokenStep> broken) {
+        String target = network.publishedAddress();
         if (sockets.isEmpty()) {
             return;
         }
@@ -218,7 +219,8 @@ final class TaskCheck {
                         Step.PORT,
                         "has no interface that its published port " + port + "/tcp can lead to",
                         "attach the service only to overlay networks, of which one is not internal"));
-            } else if (listeners.stream().noneMatch(each -> accepts(each.address(), target))) {
+            } else if (!network.forwardedPorts().contains(port)
+                    && listeners.stream().noneMatch(each -> accepts(each.address(), target))) {
                 broken.add(step(
                         Step.PORT,
                         "has its published port " + port + "/tcp lead to " + target + ", where it does not listen",

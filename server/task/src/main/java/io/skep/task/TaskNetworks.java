@@ -243,6 +243,21 @@ final class TaskNetworks {
         }
     }
 
+    /** Lets other containers reach a task that is not healthy yet, as long as its service has no healthy one. */
+    void announceStarting(Task task, Container container) {
+        for (NetworkAttachment attachment : task.getNetworksList()) {
+            EndpointSettings endpoint = discoverable(attachment, container);
+            if (endpoint != null && !attachment.getNetwork().getSpec().getIngress()) {
+                networks.get()
+                        .cluster()
+                        .announceStarting(
+                                attachment.getNetwork().getId(),
+                                endpoint.getEndpointId(),
+                                TaskAnnouncement.starting(task, attachment));
+            }
+        }
+    }
+
     /** Returns the names of the networks in which a running task is missing from DNS and load balancing. */
     List<String> unannounced(Task task, ContainerRecord container) {
         List<String> names = new ArrayList<>();

@@ -332,7 +332,7 @@ public enum SkepLabel {
             "`kept`",
             "tells a node that the manager has named an anonymous volume"),
 
-    // When tasks start
+    // When and where tasks start
     SCHEDULE(
             "io.skep.schedule",
             List.of(SERVICE),
@@ -381,6 +381,31 @@ public enum SkepLabel {
             SCOPE,
             "`SERVICE[:CONDITION][?]`, separated by commas",
             "tasks wait for [those services](../guides/start-order.md)"),
+    COMPOSE(
+            "io.skep.compose",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "`true`, `false`",
+            "its tasks [start and exit as with Docker Compose](../guides/compose.md#how-tasks-start-and-exit); `skep"
+                    + " stack deploy` sets it"),
+    NEAR(
+            "io.skep.near",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "the name of a service",
+            "that service and all that name it [prefer one node](../guides/compose.md#traefik-and-the-docker-socket)"),
+    NEAR_CONSTRAINTS(
+            "io.skep.near.constraints",
+            List.of(SERVICE),
+            SKEP,
+            0,
+            OPERATOR,
+            "constraints, separated by commas",
+            "those of all these services, which decide the node of the first task"),
 
     // Networks and the proxy
     PORTS(

@@ -108,6 +108,14 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return !newest.isEmpty() && newest.stream().allMatch(task -> state(task).equals("complete"));
     }
 
+    /** Whether it has a task that does not run yet, or is restarted after exiting with 0 for lack of a policy. */
+    boolean needsComposeBehaviour() {
+        return !isJob()
+                && (newestTasks().stream().anyMatch(task -> !state(task).matches("running|complete"))
+                        || (!spec().at(SpecEdits.TASK).has("RestartPolicy")
+                                && tasks.stream().anyMatch(task -> state(task).equals("complete"))));
+    }
+
     String updateState() {
         return service.text("UpdateStatus", "State");
     }

@@ -135,13 +135,17 @@ public final class StackPlanner {
         for (StackModel.Data object : stack.data()) {
             data.put(object.kind().word() + " " + object.name(), dataPlanner.plan(object));
         }
+        Map<String, Map<String, String>> nearLabels = new SocketPlanner(api, stack, deployed, diagnostics).plan();
         List<Candidate> candidates = new ArrayList<>();
         for (StackModel.Service service : stack.services()) {
             DeployedService current = deployed.get(service.name());
             JsonView now = current == null ? JsonView.EMPTY : current.service();
             ServiceImage image = built.get(service.name());
-            candidates.add(
-                    candidate(service, now, image != null ? image : image(service, now.at("Spec"), beforeBuilds)));
+            candidates.add(candidate(
+                    service,
+                    now,
+                    image != null ? image : image(service, now.at("Spec"), beforeBuilds),
+                    nearLabels.getOrDefault(service.name(), Map.of())));
         }
         diagnostics.requireNoErrors();
 
@@ -207,7 +211,9 @@ public final class StackPlanner {
         return new ServiceImage("localhost/" + build.repository() + ":latest", List.of());
     }
 
-    private Candidate candidate(StackModel.Service service, JsonView deployed, ServiceImage image) throws IOException {
+    private Candidate candidate(
+            StackModel.Service service, JsonView deployed, ServiceImage image, Map<String, String> labels)
+            throws IOException {
         JsonView wanted = new JsonView(service.spec());
         JsonView current = deployed.at("Spec");
         if (current.value() != null && !DeployedService.mode(current).equals(DeployedService.mode(wanted))) {
@@ -218,6 +224,12 @@ public final class StackPlanner {
         }
         String named = service.image().isEmpty() ? image.reference().split("@", 2)[0] : service.image();
         Map<String, Object> spec = SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackModel.IMAGE);
+        for (Map.Entry<String, String> label : labels.entrySet()) {
+            spec = SpecEdits.with(spec, label.getValue(), "Labels", label.getKey());
+        }
+        if (!hasComposeLabel(wanted) && (current.value() == null || hasComposeLabel(current))) {
+            spec = SpecEdits.with(spec, "true", "Labels", SkepLabel.COMPOSE.key());
+        }
         spec = SpecEdits.with(spec, image.reference(), TASK, CONTAINER, "Image");
         spec = SpecEdits.with(spec, current.number(TASK, "ForceUpdate"), TASK, "ForceUpdate");
         if (wanted.list(TASK, "Placement", "Platforms").isEmpty()) {
@@ -229,6 +241,10 @@ public final class StackPlanner {
                 deployed,
                 SpecEdits.inDeployedOrder(spec, current),
                 options.logins().headerFor(image.reference()));
+    }
+
+    private static boolean hasComposeLabel(JsonView spec) {
+        return spec.at("Labels").has(SkepLabel.COMPOSE.key());
     }
 
     /** Returns the response, which has one result for each service. */
@@ -298,7 +314,10 @@ public final class StackPlanner {
     }
 
     private static boolean isPassiveLabel(Field field) {
-        return Stream.concat(Stream.of(SkepLabel.ALIASES.key()), MountLabels.ALL.stream())
+        return Stream.concat(
+                        Stream.of(SkepLabel.ALIASES, SkepLabel.NEAR, SkepLabel.NEAR_CONSTRAINTS)
+                                .map(SkepLabel::key),
+                        MountLabels.ALL.stream())
                 .anyMatch(label -> field.path().equals("Labels." + label));
     }
 
@@ -339,6 +358,11 @@ public final class StackPlanner {
             fields.add(new Field("Tasks", "failed", "started again"));
             spec = SpecEdits.with(spec, current.spec().number(TASK, "ForceUpdate") + 1, TASK, "ForceUpdate");
             replacesAll = true;
+        }
+        // A service that Docker or an earlier release has deployed stays up to date for as long as it works.
+        if (!hasComposeLabel(new JsonView(spec)) && (!fields.isEmpty() || current.needsComposeBehaviour())) {
+            fields.add(new Field("Labels." + SkepLabel.COMPOSE.key(), "", "true"));
+            spec = SpecEdits.with(spec, "true", "Labels", SkepLabel.COMPOSE.key());
         }
         List<String> restarted = fields.isEmpty()
                 ? List.of()

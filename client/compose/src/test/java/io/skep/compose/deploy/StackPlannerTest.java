@@ -209,7 +209,8 @@ class StackPlannerTest {
     private void deployed(String mode, String taskTemplate, String updateState) throws YamlException {
         daemon.respond("/services", """
                 [{ID: id, UpdateStatus: {State: %s},
-                  Spec: {Name: app_web, Labels: {com.docker.stack.image: nginx}, Mode: {%s: {}}, TaskTemplate: %s}}]
+                  Spec: {Name: app_web, Labels: {com.docker.stack.image: nginx, io.skep.compose: "true"},
+                         Mode: {%s: {}}, TaskTemplate: %s}}]
                 """.formatted(updateState, mode, taskTemplate));
     }
 

@@ -2,6 +2,7 @@ package io.skep.dashboard.stack;
 
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +36,8 @@ final class StackDeclarations {
         Map<String, String> labels = object.texts("Labels");
         labels.remove(StackModel.NAMESPACE);
         labels.remove(StackModel.IMAGE);
+        labels.remove(SkepLabel.COMPOSE.key(), "true");
+        labels.remove(SkepLabel.NEAR_CONSTRAINTS.key());
         MountLabels.ALL.forEach(labels::remove);
         return labels;
     }

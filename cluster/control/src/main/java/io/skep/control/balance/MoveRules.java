@@ -1,6 +1,7 @@
 package io.skep.control.balance;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
@@ -54,11 +55,11 @@ final class MoveRules {
                 return "its shared volume " + mount.name() + " has one writer, so the replacement cannot start first";
             }
         }
-        String tie = MoveLabels.hasRebalance(spec, true) ? null : tieToNode(state, spec, task);
+        String tie = MoveLabels.hasRebalance(spec, true) ? null : tieToNode(state, service, task);
         return tie == null ? null : tie + "; set the label " + SkepLabel.REBALANCE.key() + "=true to move it anyway";
     }
 
-    private static @Nullable String tieToNode(ClusterState state, ServiceSpec spec, Task task) {
+    private static @Nullable String tieToNode(ClusterState state, Service service, Task task) {
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
             if (isAnonymousData(mount)) {
                 return "its anonymous volume at " + mount.getTarget() + " would stay behind";
@@ -72,12 +73,15 @@ final class MoveRules {
             if (data != null
                     && data.kind() == TaskData.Location.REMOTE
                     && !mount.getReadonly()
-                    && spec.getUpdate().getOrder() != UpdateConfig.UpdateOrder.START_FIRST) {
+                    && service.getSpec().getUpdate().getOrder() != UpdateConfig.UpdateOrder.START_FIRST) {
                 return "two of its tasks would write to volume " + data.name();
             }
         }
         if (!NodeLoad.hostPorts(task).isEmpty() || usesHostNetwork(task)) {
             return "clients reach it at its node's address";
+        }
+        if (NearGroups.isMember(state, service)) {
+            return "it runs near another service (" + SkepLabel.NEAR.key() + ")";
         }
         return task.getSpec().getContainer().getHostOptions().getDevicesCount() > 0
                 ? "it uses a device of its node"

@@ -7,9 +7,11 @@ import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.NearGroups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
@@ -184,6 +186,8 @@ final class ServiceCommands {
         Service current = state.services().get(serviceId);
         LabelSpelling.check(spec, current);
         MoveLabels.check(spec);
+        ComposeBehaviour.check(spec);
+        NearGroups.check(spec);
         UpdateMode.check(spec);
         VersionRules.requireCurrent(
                 state, spec, current == null ? ServiceSpec.getDefaultInstance() : current.getSpec());

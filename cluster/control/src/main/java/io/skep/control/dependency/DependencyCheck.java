@@ -1,5 +1,6 @@
 package io.skep.control.dependency;
 
+import io.skep.common.TaskErrors;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.Dependency.Condition;
 import io.skep.control.job.EarlierStart;
@@ -135,12 +136,14 @@ public final class DependencyCheck {
     /** A task with a health check is STARTING until the check passes. */
     private static boolean hasReached(Task task, Condition condition) {
         List<String> test = task.getSpec().getContainer().getHealthcheck().getTestList();
+        String error = task.getStatus().getErr();
         return task.getStatus().getState() == TaskState.RUNNING
                 || (condition == Condition.SERVICE_STARTED
                         && task.getStatus().getState() == TaskState.STARTING
-                        && task.getStatus().getErr().isEmpty()
-                        && !test.isEmpty()
-                        && !test.getFirst().equals("NONE"));
+                        && (error.startsWith(TaskErrors.NOT_HEALTHY_YET)
+                                || (error.isEmpty()
+                                        && !test.isEmpty()
+                                        && !test.getFirst().equals("NONE"))));
     }
 
     /** Returns whether a job's last run succeeded, or every replica of another service has exited for good with 0. */

@@ -6,6 +6,7 @@ import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Finding;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.Explanation.RejectionGroup;
+import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
@@ -212,6 +213,17 @@ public final class ClusterStatus {
                 healthy++;
             } else {
                 unhealthy.add(Map.entry(service, health));
+            }
+            Diagnosis apart = NearFindings.apart(visible, service);
+            if (apart != null) {
+                findings.add(new StatusFinding(
+                                Severity.WARNING,
+                                Category.PROXY,
+                                Subject.of(service),
+                                apart.text(),
+                                List.of(),
+                                apart.hints())
+                        .withKey("near"));
             }
             UpdateState update = service.getUpdateStatus().getState();
             if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {

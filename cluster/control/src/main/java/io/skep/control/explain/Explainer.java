@@ -114,6 +114,10 @@ public final class Explainer {
         if (TaskStates.isGlobal(service) && JobRuns.isActive(service)) {
             addSkippedNodes(service, newest, findings);
         }
+        Diagnosis apart = NearFindings.apart(visible, service);
+        if (apart != null) {
+            findings.add(DisplayFormat.serviceName(service), apart);
+        }
         volumeExplainer.addAmbiguous(service, findings);
         new MoveExplainer(visible).add(service, findings);
         HandoverExplainer.add(visible, visible.tasksOfService(service.getId()), now, findings);

@@ -10,6 +10,7 @@ import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.StartOrder;
 import io.skep.store.ClusterState;
@@ -98,7 +99,9 @@ final class StartExplainer {
             return ": it is scaled to 0";
         }
         TaskSpec task = other.getSpec().getTask();
-        boolean restarts = !task.hasRestart() || task.getRestart().getCondition() == RestartCondition.ANY;
+        boolean restarts = task.hasRestart()
+                ? task.getRestart().getCondition() == RestartCondition.ANY
+                : !ComposeBehaviour.appliesTo(other);
         return restarts && dependency.condition() == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY
                 ? ": it is restarted whenever it exits; make it a job, or set its restart condition to on-failure"
                 : "";

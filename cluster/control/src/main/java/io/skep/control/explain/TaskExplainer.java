@@ -7,6 +7,7 @@ import io.skep.common.TaskErrors;
 import io.skep.control.bind.BindSources;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
@@ -307,6 +308,11 @@ final class TaskExplainer {
     // ---- terminated tasks
 
     private Diagnosis explainTerminated(Service service, Task task) {
+        if (ComposeBehaviour.hasFinishedSetup(service, task)) {
+            return Diagnosis.of(
+                    "completed on " + nodeOf(task) + " " + age(task) + " ago, and runs again when it changes",
+                    new Hint("to restart it whenever it exits, add restart: always to its Compose file", ""));
+        }
         if (task.getStatus().getState() == TaskState.COMPLETE) {
             return TaskStates.isJob(service)
                     ? Diagnosis.of("completed on " + nodeOf(task) + " " + age(task) + " ago")

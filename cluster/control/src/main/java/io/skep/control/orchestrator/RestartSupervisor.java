@@ -1,5 +1,6 @@
 package io.skep.control.orchestrator;
 
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
@@ -215,6 +216,7 @@ public final class RestartSupervisor implements Loop {
         RestartCondition condition = task.getSpec().hasRestart() ? policy.getCondition() : RestartCondition.ANY;
         boolean completed = task.getStatus().getState() == TaskState.COMPLETE;
         if (condition == RestartCondition.NONE
+                || ComposeBehaviour.hasFinishedSetup(service, task)
                 || (completed && (condition != RestartCondition.ANY || TaskStates.isJob(service)))) {
             return false;
         }

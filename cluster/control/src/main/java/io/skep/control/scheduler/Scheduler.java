@@ -5,6 +5,7 @@ import io.skep.control.bind.BindSources;
 import io.skep.control.data.DataPlacement;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
@@ -73,8 +74,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
  * O(nodes), as does the first unschedulable task. Tasks that may have pinned volumes are placed one by one, as
  * {@link VolumePlacement} allows, and so are those that share a network namespace ({@link NetworkPlacement}) or locate
- * their bind sources ({@link BindPlacement}) or return to their data ({@link DataPlacement}), which costs O(nodes)
- * each.
+ * their bind sources ({@link BindPlacement}) or return to their data ({@link DataPlacement}) or prefer the node of
+ * other services ({@link NearPlacement}), which costs O(nodes) each.
  *
  * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
  * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
@@ -178,6 +179,7 @@ public final class Scheduler implements Loop {
     /** The number of desired tasks on each node, by service ID. */
     private final Map<String, SlotCounts> ofService = new HashMap<>();
 
+    private final NearGroups nearGroups;
     private final TaskFailureHistory failures = new TaskFailureHistory();
     private final LruCache<NodeRequirement, NodePool> pools = new LruCache<>(NodePool::size);
     private final LruCache<NodeFilters, NodeRejections> rejections = new LruCache<>(NodeRejections::size);
@@ -197,6 +199,7 @@ public final class Scheduler implements Loop {
     private @Nullable Instant retryAt;
 
     public Scheduler(ClusterState state, Instant now) {
+        nearGroups = new NearGroups(state);
         for (Node node : state.nodes().values()) {
             setNode(node.getId(), node);
         }
@@ -218,6 +221,7 @@ public final class Scheduler implements Loop {
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
+        nearGroups.observe(event);
         Event<Node> node = event.as(Kind.NODE);
         if (node != null) {
             observeNode(node);
@@ -546,12 +550,13 @@ public final class Scheduler implements Loop {
         return obstacle(rules) == null ? select(state, rules).obstacle() : null;
     }
 
-    /** Applies a task's unpinned data, and then its bind mounts, to the nodes that everything else allows. */
+    /** Applies a task's unpinned data, its bind mounts and then its group to the nodes that everything else allows. */
     private BindPlacement.Selection select(ClusterState state, PlacementRules rules) {
         Task task = rules.task();
         DataPlacement data = new DataPlacement(state, task);
         boolean locatesBinds = BindSources.applyTo(state, task);
-        if (!locatesBinds && !data.applies()) {
+        List<Service> group = nearGroups.members(state, task.getServiceId());
+        if (!locatesBinds && !data.applies() && group.isEmpty()) {
             return BindPlacement.Selection.ANY;
         }
         List<String> candidates = Stream.of(
@@ -561,7 +566,8 @@ public final class Scheduler implements Loop {
                 .filter(nodeId -> !nodeId.isEmpty())
                 .limit(1)
                 .collect(Collectors.toCollection(ArrayList::new));
-        if (candidates.isEmpty()) {
+        boolean hasChoice = candidates.isEmpty();
+        if (hasChoice) {
             forEachNode(task, (load, filters, count) -> {
                 if (filters.rejection(load, count) == null && rules.exclusion(load.nodeId()) == null) {
                     candidates.add(load.nodeId());
@@ -569,9 +575,13 @@ public final class Scheduler implements Loop {
             });
         }
         DataPlacement.Selection withData = data.select(candidates);
-        return locatesBinds && withData.obstacle() == null
+        BindPlacement.Selection allowed = locatesBinds && withData.obstacle() == null
                 ? rules.binds().select(withData.nodeIds())
                 : new BindPlacement.Selection(Set.copyOf(withData.nodeIds())::contains, withData.obstacle());
+        return group.isEmpty() || !hasChoice || allowed.obstacle() != null
+                ? allowed
+                : new NearPlacement(state, task, group)
+                        .select(candidates.stream().filter(allowed.allows()).toList());
     }
 
     /** Returns why a task stays pending because it shares a network namespace, or null. */
@@ -626,6 +636,7 @@ public final class Scheduler implements Loop {
         if (VolumePlacement.mayApply(transaction.state(), sample)
                 || BindSources.applyTo(transaction.state(), sample)
                 || DataPlacement.mayApply(transaction.state(), sample)
+                || !nearGroups.members(transaction.state(), group.serviceId()).isEmpty()
                 || StackIsolation.isRequired(transaction.state(), sample)
                 || NetworkModes.sharesNamespace(transaction.state(), sample)) {
             done = placeOneByOne(transaction, now, waitingTasks, counts);

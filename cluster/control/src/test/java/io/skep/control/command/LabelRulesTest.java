@@ -51,6 +51,7 @@ class LabelRulesTest {
             cluster.labels | node | x | 0 | it requires the admin role
             cluster.probe | network | x | 0 |
             cluster.probe | service | x | 0 |
+            compose | service | true | 0 |
             depends-on | service | db | 4 | it depends on service db
             deploy.unfinished | config | true | 0 |
             devices | service | /dev/dri | 4 | --allow host-device:/dev/dri
@@ -65,6 +66,8 @@ class LabelRulesTest {
             keep-network-keys-until | swarm | x | 0 | it requires the admin role
             name | container | wiki | 0 | --allow name:wiki
             name | service | wiki | 0 | --allow name:wiki
+            near | service | proxy | 0 |
+            near.constraints | service | node.role==manager | 0 |
             network-mode | service | service:vpn | 5 | it joins the network namespace of service vpn
             pid | service | host | 4 | --allow pid:host
             ports | service | 192.0.2.1:80:80 | 5 | --allow port:80

@@ -2,6 +2,7 @@ package io.skep.manager.dispatcher;
 
 import io.skep.control.bind.BindSources;
 import io.skep.control.isolation.StackIsolation;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Assignment;
@@ -88,7 +89,9 @@ public final class AssignmentSet {
                 change(
                         AssignmentAction.UPDATE,
                         Assignment.newBuilder()
-                                .setTask(BindSources.withCreation(state, AnonymousVolumes.named(task)))));
+                                .setTask(ComposeBehaviour.forNode(
+                                        BindSources.withCreation(state, AnonymousVolumes.named(task)),
+                                        state.nodes().get(nodeId)))));
     }
 
     private void remove(String taskId, Map<String, AssignmentChange> changes) {

@@ -47,6 +47,17 @@ final class AliasRecords {
         return records;
     }
 
+    /** Returns the record that carries the record of a task that is not healthy yet, by key. */
+    static Map<String, EndpointRecord> starting(String endpointId, EndpointRecord task) {
+        return Map.of(
+                endpointId + SEPARATOR + "starting",
+                EndpointAnnouncement.ofContainer(task.getName(), Set.of())
+                        .record(OverlayDnsRecords.addresses(task))
+                        .toBuilder()
+                        .setStarting(task)
+                        .build());
+    }
+
     /** @param name one that already resolves to the addresses, because reverse lookups return it */
     private static void add(
             Map<String, EndpointRecord> records,

@@ -497,6 +497,22 @@ public final class ClusterNetworks implements AutoCloseable {
         networks.forEach((id, joined) -> joined.setMissingAliases(aliases.getOrDefault(id, Map.of())));
     }
 
+    /**
+     * Adds a task that is not healthy yet to DNS and load balancing on the Skep nodes, for as long as its service has
+     * no announced task. Health checks that call each other's services could not pass otherwise.
+     */
+    public synchronized void announceStarting(String networkId, String endpointId, EndpointAnnouncement announcement) {
+        JoinedNetwork joined = networks.get(networkId);
+        OverlayEndpoint endpoint = joined == null ? null : joined.endpoints.get(endpointId);
+        if (joined != null && endpoint != null) {
+            announcer.announceStarting(
+                    joined,
+                    endpointId,
+                    announcement.record(
+                            endpoint.addresses().stream().map(Subnet::address).toList()));
+        }
+    }
+
     /** Sets the services that this node's HTTPS proxy reaches, by id. */
     public void setProxyBackends(Map<String, ProxyBackend> backends) {
         services.setProxyBackends(backends);

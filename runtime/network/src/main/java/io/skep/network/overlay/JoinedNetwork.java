@@ -97,6 +97,26 @@ final class JoinedNetwork {
         own.forEach(each);
     }
 
+    /** Returns the records of the tasks that are not healthy yet, and whose service has no enabled task, by key. */
+    Map<String, EndpointRecord> startingRecords() {
+        Map<String, EndpointRecord> starting = new HashMap<>();
+        BiConsumer<String, EndpointRecord> collect = (key, record) -> {
+            if (record.hasStarting()) {
+                starting.put(key, record.getStarting());
+            }
+        };
+        forEachRecord(collect);
+        aliasRecords.values().forEach(each -> each.forEach(collect));
+        if (!starting.isEmpty()) {
+            Set<String> served = allRecords().stream()
+                    .filter(each -> !each.getServiceDisabled())
+                    .map(EndpointRecord::getServiceId)
+                    .collect(Collectors.toSet());
+            starting.values().removeIf(each -> served.contains(each.getServiceId()));
+        }
+        return starting;
+    }
+
     /** Whether the daemon that gossiped an endpoint is down. */
     boolean isOrphaned(String endpoint) {
         RemoteEntry<EndpointRecord> remote = records.get(endpoint);
@@ -157,6 +177,7 @@ final class JoinedNetwork {
         orphanedRecords().stream()
                 .filter(each -> !served.contains(each.getServiceId()))
                 .forEach(named::add);
+        named.addAll(startingRecords().values());
         named.replaceAll(each -> {
             Set<String> more = missingAliases.get(each.getServiceId());
             return more == null ? each : each.toBuilder().addAllAliases(more).build();

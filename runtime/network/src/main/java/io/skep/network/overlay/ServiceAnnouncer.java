@@ -165,15 +165,32 @@ final class ServiceAnnouncer {
         }
     }
 
+    /** Announces a task that is not healthy yet, until it is announced, withdrawn or removed. */
+    void announceStarting(JoinedNetwork joined, String endpointId, EndpointRecord record) {
+        if (!joined.own.containsKey(endpointId) && !joined.aliasRecords.containsKey(endpointId)) {
+            setAliasRecords(joined, endpointId, AliasRecords.starting(endpointId, record));
+        }
+    }
+
     private void syncAliases(JoinedNetwork joined, String endpointId) {
         EndpointRecord record = joined.own.get(endpointId);
-        Map<String, EndpointRecord> wanted = record == null
-                ? Map.of()
-                : AliasRecords.of(
-                        joined.network, endpointId, record, joined.aliases.getOrDefault(endpointId, Set.of()));
+        setAliasRecords(
+                joined,
+                endpointId,
+                record == null
+                        ? Map.of()
+                        : AliasRecords.of(
+                                joined.network, endpointId, record, joined.aliases.getOrDefault(endpointId, Set.of())));
+    }
+
+    private void setAliasRecords(JoinedNetwork joined, String endpointId, Map<String, EndpointRecord> wanted) {
         Map<String, EndpointRecord> before =
                 wanted.isEmpty() ? joined.aliasRecords.remove(endpointId) : joined.aliasRecords.put(endpointId, wanted);
         joined.invalidateNames();
+        wanted.values().forEach(each -> bindings.changed(joined, null, each));
+        if (before != null) {
+            before.values().forEach(each -> bindings.changed(joined, each, null));
+        }
         // The new records first, so that a name which stays always resolves.
         wanted.forEach((key, each) -> gossipEndpoint(joined, key, each));
         if (before != null && gossip != null) {
@@ -189,6 +206,7 @@ final class ServiceAnnouncer {
     Optional<CompletableFuture<Void>> withdraw(JoinedNetwork joined, String endpointId) {
         EndpointRecord record = joined.own.get(endpointId);
         if (record == null || record.getServiceDisabled()) {
+            syncAliases(joined, endpointId);
             return Optional.empty();
         }
         Set<String> nodes = membersIn(joined, _ -> true);

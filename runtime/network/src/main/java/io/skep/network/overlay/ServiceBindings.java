@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,8 @@ final class ServiceBindings {
 
     /** Applies the creation, change or removal of a record. */
     void changed(JoinedNetwork joined, @Nullable EndpointRecord before, @Nullable EndpointRecord after) {
-        for (EndpointRecord each : new EndpointRecord[] {before, after}) {
+        for (EndpointRecord gossiped : new EndpointRecord[] {before, after}) {
+            EndpointRecord each = gossiped != null && gossiped.hasStarting() ? gossiped.getStarting() : gossiped;
             if (each == null || each.getServiceId().isEmpty()) {
                 continue;
             }
@@ -62,14 +64,23 @@ final class ServiceBindings {
     private void updateVip(JoinedNetwork joined, InetAddress virtual) {
         Map<String, EndpointRecord> records = new HashMap<>();
         Map<String, InetAddress> addresses = new HashMap<>();
-        joined.forEachRecord((endpoint, record) -> {
+        BiConsumer<String, EndpointRecord> collect = (endpoint, record) -> {
             InetAddress task =
                     OverlayDnsRecords.backends(joined.network, record).get(virtual);
             if (task != null) {
                 records.put(endpoint, record);
                 addresses.put(endpoint, task);
             }
-        });
+        };
+        joined.forEachRecord(collect);
+        if (records.values().stream().allMatch(EndpointRecord::getServiceDisabled)) {
+            joined.startingRecords().forEach((key, record) -> {
+                // The task may have been announced and withdrawn since.
+                if (!records.containsKey(AliasRecords.endpointId(key))) {
+                    collect.accept(key, record);
+                }
+            });
+        }
         if (records.isEmpty()) {
             services.removeService(joined.network.id(), virtual);
             return;
@@ -142,7 +153,9 @@ final class ServiceBindings {
     void left(JoinedNetwork joined) {
         Set<InetAddress> addresses = new HashSet<>();
         Set<String> ids = new HashSet<>();
-        for (EndpointRecord record : joined.allRecords()) {
+        List<EndpointRecord> records = new ArrayList<>(joined.allRecords());
+        records.addAll(joined.startingRecords().values());
+        for (EndpointRecord record : records) {
             addresses.addAll(OverlayDnsRecords.backends(joined.network, record).keySet());
             ids.add(record.getServiceId());
         }

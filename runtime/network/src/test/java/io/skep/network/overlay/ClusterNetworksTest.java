@@ -342,6 +342,46 @@ final class ClusterNetworksTest {
         until(() -> one.addresses(WEB.id(), "api").isEmpty());
     }
 
+    @Test
+    void aStartingTaskServesOnlyWhileItsServiceHasNoOther() throws IOException {
+        InetAddress x = Subnet.address("10.0.1.2");
+        InetAddress y = Subnet.address("10.0.1.3");
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
+        other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
+
+        other.announceStarting(WEB.id(), "y", task("y", null));
+        assertThat(other.isServing(WEB.id(), "y")).isFalse();
+        assertServedBy(y, Set.of(new Backend(y, true)));
+
+        one.announce(WEB.id(), "x", task("x", null));
+        assertServedBy(x, Set.of(new Backend(x, true)));
+
+        one.withdraw(WEB.id(), "x");
+        assertServedBy(y, Set.of(new Backend(x, false), new Backend(y, true)));
+
+        other.withdraw(WEB.id(), "y");
+        assertThat(one.addresses(WEB.id(), "tasks.shop")).isEmpty();
+        assertThat(servicesOfOne.backends).containsEntry(VIRTUAL, Set.of(new Backend(x, false)));
+        assertThat(servicesOfOther.backends).isEqualTo(servicesOfOne.backends);
+
+        other.announceStarting(WEB.id(), "y", task("y", null));
+        other.announce(WEB.id(), "y", task("y", null));
+        assertServedBy(y, Set.of(new Backend(x, false), new Backend(y, true)));
+        other.withdraw(WEB.id(), "y");
+        assertThat(one.addresses(WEB.id(), "tasks.shop")).isEmpty();
+    }
+
+    private void assertServedBy(InetAddress task, Set<Backend> backends) {
+        for (ClusterNetworks each : List.of(one, other)) {
+            assertThat(each.addresses(WEB.id(), "store")).containsExactly(VIRTUAL);
+            assertThat(each.addresses(WEB.id(), "tasks.shop")).containsExactly(task);
+        }
+        assertThat(servicesOfOne.backends).containsEntry(VIRTUAL, backends);
+        assertThat(servicesOfOther.backends).containsEntry(VIRTUAL, backends);
+    }
+
     private static void until(BooleanSupplier condition) {
         // The test has a time limit.
         while (!condition.getAsBoolean()) {

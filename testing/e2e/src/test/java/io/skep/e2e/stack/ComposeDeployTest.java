@@ -249,6 +249,7 @@ class ComposeDeployTest {
                             "  + Labels.io.skep.binds: locate",
                             "  + Labels.io.skep.binds.create: /mnt",
                             "  + Labels.io.skep.volumes: keep",
+                            "  + Labels.io.skep.compose: true",
                             "  restarts no running task");
             stack("deploy", file, "--with-registry-auth", "--detach").expect();
             assertThat(specs(services)).isEqualTo(specs);
@@ -399,6 +400,71 @@ class ComposeDeployTest {
     }
 
     @Test
+    void tasksStartAndExitAsWithCompose() throws IOException {
+        Path file = write("like/compose.yaml", """
+                x-base: &base
+                  image: bb:1
+                  init: true
+                  deploy: {update_config: {monitor: 500ms}, placement: {constraints: [node.role == manager]}}
+                services:
+                  slow:
+                    <<: *base
+                    command: httpd -f -h /etc
+                    healthcheck: {test: "test -e /migrated || ! echo migrating", interval: 200ms, retries: 1}
+                  hen:
+                    <<: *base
+                    command: httpd -f -h /etc
+                    healthcheck: {test: "wget -qO- http://egg/hostname", interval: 200ms, timeout: 2s, retries: 1}
+                  egg:
+                    <<: *base
+                    command: httpd -f -h /etc
+                    healthcheck: {test: "wget -qO- http://hen/hostname", interval: 200ms, timeout: 2s, retries: 1}
+                    deploy: {update_config: {monitor: 500ms}, placement: {constraints: [node.role == worker]}}
+                  bound:
+                    <<: *base
+                    command: sh -c 'echo -n bound >/tmp/name; until [ -e /go ]; do sleep 0.1; done; httpd -f -p bound:80 -h /tmp'
+                    ports: ["8029:80"]
+                  setup: {<<: *base, command: "true"}
+                  idle: {<<: *base, command: sh -c 'trap "exit 0" TERM; sleep 3600 & wait'}
+                """);
+        stack("deploy", file, "--detach").expect();
+
+        swarm.awaitTaskError(manager, "like_slow", "waiting for its health check to pass");
+        assertThat(skep("why", "like_slow").out()).contains("for at most 10 minutes", "migrating");
+        manager.docker("exec", container("like_slow"), "touch", "/migrated").expect();
+        // By now the task is announced, so that other containers get the virtual IP.
+        swarm.awaitRunning(manager, "like_bound", 1);
+        manager.docker("exec", container("like_bound"), "touch", "/go").expect();
+        worker.awaitPage("8029/name", "bound");
+        assertThat(manager.docker("exec", container("like_slow"), "wget", "-qO-", "http://bound/name")
+                        .expect())
+                .isEqualTo("bound");
+        for (String service : List.of("like_slow", "like_hen", "like_egg", "like_idle")) {
+            swarm.awaitRunning(manager, service, 1);
+        }
+        stack("deploy", file).expect();
+        for (String service : List.of("like_slow", "like_hen", "like_egg", "like_bound", "like_setup")) {
+            assertThat(manager.docker("service", "ps", "-q", service).lines())
+                    .as(service)
+                    .hasSize(1);
+        }
+        assertThat(skep("status").out()).doesNotContain("service like_");
+
+        String stopped = container("like_idle");
+        manager.docker("stop", stopped).expect();
+        Await.untilMatches(
+                "a stopped container is replaced",
+                LabSwarm.SOON,
+                () -> container("like_idle"),
+                id -> !id.isEmpty() && !id.equals(stopped));
+        skep("stack", "rm", "like").expect();
+    }
+
+    private String container(String service) {
+        return manager.docker("ps", "-q", "-f", "name=" + service).expect();
+    }
+
+    @Test
     void schedulesAndSuspendsJobs() throws IOException {
         Path file = write("cron/compose.yaml", """
                 services:
@@ -472,8 +538,7 @@ class ComposeDeployTest {
     }
 
     private String version(String service) {
-        String container = manager.docker("ps", "-q", "-f", "name=" + service).expect();
-        return manager.docker("exec", container, "sh", "-c", "echo -n $VERSION ''; cat /run/secrets/token /site/page")
+        return manager.docker("exec", container(service), "sh", "-c", "echo -n $VERSION ''; cat /run/secrets/token /site/page")
                 .expect();
     }
 
@@ -516,6 +581,8 @@ class ComposeDeployTest {
     /** The docker CLI sends the two references to one secret in random order. */
     private String specs(String... services) {
         return inspect("{{json .Spec}}", services)
+                // Docker drops this label, and Skep adds it again only to a service that changes.
+                .replace(",\"io.skep.compose\":\"true\"", "")
                 .replaceAll(
                         "(\\{\"File\":\\{\"Name\":\"other\"[^}]*}[^}]*}),(\\{\"File\":\\{\"Name\":\"token\"[^}]*}[^}]*})",
                         "$2,$1");

@@ -1,0 +1,96 @@
+package io.skep.control.model;
+
+import io.skep.common.label.SkepLabel;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Annotations;
+import io.skep.wire.HealthConfig;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of {@link SkepLabel#COMPOSE}, under which tasks start and exit as with Docker Compose. The label is not
+ * part of the task spec, so adding it restarts nothing.
+ */
+public final class ComposeBehaviour {
+    /** How long a task that has never been healthy may fail its health check. Compose never stops a container. */
+    public static final Duration FIRST_START = TaskPorts.STARTUP_MAX;
+
+    /** A task that exits later than this is a worker or a loop, which relies on being restarted. */
+    private static final Duration SETUP_MAX = Duration.ofMinutes(30);
+
+    private ComposeBehaviour() {}
+
+    /** Rejects an invalid label. */
+    public static void check(ServiceSpec spec) {
+        String value = spec.getAnnotations().getLabelsOrDefault(SkepLabel.COMPOSE.key(), "true");
+        if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
+            throw InvalidLabel.of(SkepLabel.COMPOSE.key(), value, "expected true or false");
+        }
+    }
+
+    /** Returns whether the task's service had the label when the task was created. */
+    public static boolean appliesTo(Task task) {
+        return isSet(task.getServiceAnnotations());
+    }
+
+    public static boolean appliesTo(Service service) {
+        return isSet(service.getSpec().getAnnotations());
+    }
+
+    private static boolean isSet(Annotations service) {
+        return service.getLabelsOrDefault(SkepLabel.COMPOSE.key(), "").equalsIgnoreCase("true");
+    }
+
+    /**
+     * Returns whether a task has done the work of a setup service, and so is not restarted: it has no restart policy,
+     * has exited with 0, and shows no sign of being a server. A server is restarted as in Docker Swarm, or it would
+     * stay down unnoticed.
+     */
+    public static boolean hasFinishedSetup(Service service, Task task) {
+        return task.getStatus().getState() == TaskState.COMPLETE
+                && appliesTo(service)
+                && !TaskStates.isJob(service)
+                && !task.getSpec().hasRestart()
+                && !isServer(task)
+                && TaskStates.statusTime(task)
+                        .isBefore(TaskStates.createdAt(task).plus(SETUP_MAX));
+    }
+
+    private static boolean isServer(Task task) {
+        // A task in another one's network namespace reports that task's sockets.
+        TaskSockets sockets = task.getNetworkTaskId().isEmpty() ? TaskSockets.of(task) : null;
+        return task.getEndpoint().getSpec().getPortsCount() > 0
+                || !BoundPorts.of(task.getSpec()).isEmpty()
+                || task.getSpec().getProxyPort() != 0
+                || (sockets != null
+                        && sockets.reachable().stream().anyMatch(socket -> socket.getPort() < TaskPorts.EPHEMERAL_MIN));
+    }
+
+    /**
+     * Returns the task to send to a node. One that does not know the label gets {@link #FIRST_START} as the start
+     * period of the service's health check. That of an image is unknown here, and may have a longer one.
+     */
+    public static Task forNode(Task task, @Nullable Node node) {
+        HealthConfig check = task.getSpec().getContainer().getHealthcheck();
+        if (check.getTestCount() < 2
+                || !appliesTo(task)
+                || node == null
+                || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS
+                || ProtoTimes.duration(check.getStartPeriod()).compareTo(FIRST_START) >= 0) {
+            return task;
+        }
+        Task.Builder patient = task.toBuilder();
+        patient.getSpecBuilder()
+                .getContainerBuilder()
+                .getHealthcheckBuilder()
+                .getStartPeriodBuilder()
+                .clear()
+                .setSeconds(FIRST_START.toSeconds());
+        return patient.build();
+    }
+}

@@ -1,0 +1,107 @@
+package io.skep.control.scheduler;
+
+import io.skep.control.bind.BindPlacement.Selection;
+import io.skep.control.model.Constraint;
+import io.skep.control.model.Constraints;
+import io.skep.control.model.NearGroups;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Narrows the nodes for a task to that of its {@link NearGroups group}. This is a preference: a task that cannot run
+ * there runs elsewhere.
+ *
+ * <p>Each of these rules applies if it leaves a node: the anchor's node, a node with the group's pinned volumes, a node
+ * of another member, one of its own service, the group's constraints, a node with pinned volumes of the stack. The last
+ * two serve the first task of a new stack, whose other services may not exist yet.
+ */
+final class NearPlacement {
+    private final ClusterState state;
+    private final Task task;
+    private final List<Service> members;
+
+    NearPlacement(ClusterState state, Task task, List<Service> members) {
+        this.state = state;
+        this.task = task;
+        this.members = members;
+    }
+
+    /** Selects among the nodes that could run the task. */
+    Selection select(List<String> candidateIds) {
+        Service own = state.services().get(task.getServiceId());
+        if (own == null) {
+            return Selection.ANY;
+        }
+        List<Service> others = members.stream()
+                .filter(member -> !member.getId().equals(own.getId()) && !TaskStates.isGlobal(member))
+                .toList();
+        Set<String> withOthers = nodesOf(others.stream());
+        if (withOthers.stream().anyMatch(nodeId -> !candidateIds.contains(nodeId) && isAboutToBeFree(nodeId))) {
+            return new Selection(
+                    _ -> false,
+                    new VolumeObstacle(
+                            "waiting for the previous task to stop, to run near the same services", List.of()));
+        }
+        String anchor = NearGroups.anchorName(own);
+        String stack = StackUpdates.stackOf(own);
+        List<Constraint> constraints = NearGroups.constraints(own.getSpec());
+        List<Predicate<String>> rules = List.of(
+                nodesOf(others.stream()
+                        .filter(other -> DisplayFormat.serviceName(other).equalsIgnoreCase(anchor)))::contains,
+                owners(others.stream()
+                        .flatMap(other -> NamedMount.of(other, 1).stream())
+                        .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name()))))::contains,
+                withOthers::contains,
+                nodesOf(Stream.of(own))::contains,
+                nodeId -> matches(constraints, nodeId),
+                owners(state.volumes().values().stream()
+                        .filter(volume -> volume.getStack().equals(stack)))::contains);
+        List<String> chosen = candidateIds;
+        for (Predicate<String> rule : rules) {
+            List<String> preferred = chosen.stream().filter(rule).toList();
+            chosen = preferred.isEmpty() ? chosen : preferred;
+        }
+        return new Selection(Set.copyOf(chosen)::contains, null);
+    }
+
+    private boolean matches(List<Constraint> constraints, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        return node != null && Constraints.match(constraints, node);
+    }
+
+    private Set<String> nodesOf(Stream<Service> services) {
+        return services.flatMap(service -> state.tasksOfService(service.getId()).stream())
+                .filter(other -> TaskStates.isDesired(other) && !TaskStates.isStopped(state, other))
+                .map(Task::getNodeId)
+                .collect(Collectors.toSet());
+    }
+
+    private static Set<String> owners(Stream<VolumeRecord> volumes) {
+        return volumes.filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED)
+                .map(VolumeRecord::getNodeId)
+                .collect(Collectors.toSet());
+    }
+
+    /** The previous task may still hold a host port or memory there. */
+    private boolean isAboutToBeFree(String nodeId) {
+        return Nodes.isAvailable(state.nodes().get(nodeId))
+                && state.tasksOfService(task.getServiceId()).stream()
+                        .anyMatch(other -> other.getNodeId().equals(nodeId)
+                                && !TaskStates.isDesired(other)
+                                && !TaskStates.isStopped(state, other));
+    }
+}

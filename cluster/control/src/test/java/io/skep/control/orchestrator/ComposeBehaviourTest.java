@@ -1,0 +1,168 @@
+package io.skep.control.orchestrator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.common.TaskErrors;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestCluster;
+import io.skep.control.dependency.Dependency.Condition;
+import io.skep.control.dependency.DependencyCheck;
+import io.skep.control.explain.ServiceHealth;
+import io.skep.control.model.ComposeBehaviour;
+import io.skep.store.Kind;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Node;
+import io.skep.wire.PortConfig.PublishMode;
+import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks the leader's part of the label io.skep.compose. */
+final class ComposeBehaviourTest {
+    private static final String SETUP = "setup-id";
+
+    private final TestCluster cluster =
+            new TestCluster(1, ControlFixtures.node("a").build());
+
+    private static Service.Builder setup(String label) {
+        Service.Builder service = ControlFixtures.service("setup", 1);
+        if (!label.isEmpty()) {
+            service.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.COMPOSE.key(), label);
+        }
+        return service;
+    }
+
+    private void exit(TaskState state) {
+        cluster.runUntilIdle();
+        cluster.report(cluster.running(SETUP).getFirst().getId(), state);
+        cluster.advance(Duration.ofMinutes(1));
+    }
+
+    private void edit(Task task, Consumer<Task.Builder> edit) {
+        Task.Builder changed = task.toBuilder();
+        edit.accept(changed);
+        cluster.change(transaction -> transaction.put(Kind.TASK, changed.build()));
+    }
+
+    @Test
+    void aSetupServiceRunsUntilItSucceedsAndAgainWhenItChanges() {
+        cluster.create(setup("true"));
+        exit(TaskState.FAILED);
+        exit(TaskState.COMPLETE);
+        cluster.changeLeader();
+        cluster.update(SETUP, spec -> spec.getAnnotationsBuilder().putLabels("team", "shop"));
+        cluster.advance(Duration.ofHours(1));
+
+        assertThat(cluster.tasksOf(SETUP))
+                .map(task -> task.getStatus().getState())
+                .containsExactlyInAnyOrder(TaskState.FAILED, TaskState.COMPLETE);
+        assertThat(ServiceHealth.of(cluster.state(), cluster.service(SETUP), cluster.world.now())
+                        .state())
+                .isEqualTo(ServiceHealth.State.HEALTHY);
+
+        cluster.setImage(SETUP, "nginx:2");
+        exit(TaskState.COMPLETE);
+        assertThat(cluster.tasksOf(SETUP)).hasSize(3);
+        cluster.assertRunning(SETUP, 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Docker's", "opted out", "restart policy", "published port", "listens", "late"})
+    void anyOtherServiceIsRestartedAfterExitingWithZero(String kind) {
+        Service.Builder service = setup(kind.equals("Docker's") ? "" : kind.equals("opted out") ? "False" : "true");
+        if (kind.equals("restart policy")) {
+            service.getSpecBuilder().getTaskBuilder().getRestartBuilder().setCondition(RestartCondition.ANY);
+        } else if (kind.equals("published port")) {
+            service.getSpecBuilder()
+                    .getEndpointBuilder()
+                    .addPortsBuilder()
+                    .setPublishMode(PublishMode.HOST)
+                    .setTargetPort(80);
+        }
+        cluster.create(service);
+        cluster.advance(Duration.ofMinutes(kind.equals("late") ? 30 : 29));
+
+        edit(cluster.running(SETUP).getFirst(), task -> {
+            task.setStatus(ControlFixtures.status(TaskState.COMPLETE, cluster.world.now()));
+            if (kind.equals("listens")) {
+                task.getStatusBuilder()
+                        .getContainerBuilder()
+                        .getReachabilityBuilder()
+                        .addListeningBuilder()
+                        .setPort(5432);
+            }
+        });
+        cluster.advance(Duration.ofMinutes(1));
+
+        cluster.assertRunning(SETUP, 1);
+    }
+
+    @Test
+    void aTaskThatWaitsForItsHealthCheckCountsAsStarted() {
+        cluster.create(setup("true"));
+        while (cluster.agentsStep(task -> task.getStatus().getState() != TaskState.STARTING)) {}
+        assertThat(isUp(Condition.SERVICE_STARTED)).isFalse();
+
+        edit(
+                cluster.tasksOf(SETUP).getFirst(),
+                task -> task.getStatusBuilder().setErr(TaskErrors.NOT_HEALTHY_YET + ", for at most 10 minutes"));
+
+        assertThat(isUp(Condition.SERVICE_STARTED)).isTrue();
+        assertThat(isUp(Condition.SERVICE_HEALTHY)).isFalse();
+    }
+
+    private boolean isUp(Condition condition) {
+        return new DependencyCheck(cluster.state(), _ -> true).isUp(cluster.service(SETUP), condition);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 5, 0, 600", "true, 5, 30, 600", "true, 5, 1800, 1800", "true, 6, 30, 30", "'', 5, 30, 30"})
+    void onlyANodeThatIgnoresTheLabelGetsALongerStartPeriod(String label, int level, long given, long sent) {
+        Service.Builder service = setup(label);
+        service.getSpecBuilder()
+                .getTaskBuilder()
+                .getContainerBuilder()
+                .getHealthcheckBuilder()
+                .addTest("CMD")
+                .addTest("true")
+                .getStartPeriodBuilder()
+                .setSeconds(given);
+        Node.Builder node = ControlFixtures.node("b");
+        node.getDescriptionBuilder().setFeatureLevel(level);
+
+        Task task = ComposeBehaviour.forNode(
+                ControlFixtures.task("t", service.build(), 1).build(), node.build());
+
+        assertThat(task.getSpec()
+                        .getContainer()
+                        .getHealthcheck()
+                        .getStartPeriod()
+                        .getSeconds())
+                .isEqualTo(sent);
+    }
+
+    @Test
+    void rejectsInvalidLabels() {
+        assertThat(create(setup("yes").getSpecBuilder())).contains("io.skep.compose", "expected true or false");
+        ServiceSpec.Builder spec = ControlFixtures.spec("web", 1);
+        spec.getAnnotationsBuilder().putLabels(SkepLabel.NEAR_CONSTRAINTS.key(), "node.role");
+        assertThat(create(spec)).contains("io.skep.near.constraints", "expected one operator");
+    }
+
+    /** Returns the error, or the empty string. */
+    private String create(ServiceSpec.Builder spec) {
+        String error = cluster.rejection(Command.newBuilder()
+                .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+        return error == null ? "" : error;
+    }
+}

@@ -538,7 +538,12 @@ class ComposeDeployTest {
     }
 
     private String version(String service) {
-        return manager.docker("exec", container(service), "sh", "-c", "echo -n $VERSION ''; cat /run/secrets/token /site/page")
+        return manager.docker(
+                        "exec",
+                        container(service),
+                        "sh",
+                        "-c",
+                        "echo -n $VERSION ''; cat /run/secrets/token /site/page")
                 .expect();
     }
 

@@ -2,7 +2,6 @@ package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.compose.deploy.DeployFailedException;
-import io.skep.compose.deploy.SafeDeployer;
 import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
@@ -80,11 +79,7 @@ final class StackDeployCommand implements Callable<Integer> {
             StackDeployer.Waiting waiting = new StackDeployer.Waiting(
                     detach, !noRollback, wait.timeout(), terminal.clock(), wait.progress(output));
             try {
-                if (safe) {
-                    new SafeDeployer(api, output::print).deploy(plan, "", "", waiting);
-                } else {
-                    new StackDeployer(api, output::print).deploy(plan, waiting);
-                }
+                new StackDeployer(api, output::print).deploy(plan, new StackDeployer.Submission(safe, "", ""), waiting);
             } catch (SafeUpdateFailedException e) {
                 throw output.explain(e);
             } catch (DeployFailedException e) {

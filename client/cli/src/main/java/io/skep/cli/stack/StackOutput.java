@@ -6,7 +6,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.status.WhyCommand;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.SafeUpdateFailedException;
-import io.skep.compose.deploy.StackWaiter.Failure;
+import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.dashboard.UserErrorText;
 import java.io.PrintWriter;
 

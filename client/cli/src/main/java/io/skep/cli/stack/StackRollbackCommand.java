@@ -1,16 +1,14 @@
 package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;
-import io.skep.compose.deploy.SafeDeployer;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackRollback;
-import io.skep.compose.deploy.StackWaiter;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,32 +63,26 @@ final class StackRollbackCommand implements Callable<Integer> {
         StackOutput output = new StackOutput(terminal);
         RegistryLogins logins = withRegistryAuth ? new DockerLogins(terminal.environment()) : RegistryLogins.NONE;
         try (StackApi api = target.connect()) {
-            SafeDeployer safe = new SafeDeployer(api, output::print);
             StackDeployer.Waiting waiting =
                     new StackDeployer.Waiting(detach, true, wait.timeout(), terminal.clock(), wait.progress(output));
+            StackRollback rollback = new StackRollback(api, stack, waiting, output::print);
+            String done = "Stack " + stack + (detach ? " is being rolled back" : " is rolled back");
+            JsonView active = data ? JsonView.EMPTY : rollback.active();
             if (data) {
-                safe.rollBackData(stack, waiting);
+                rollback.restoreData();
+                output.print(done + ", with its data.");
+            } else if (abandon || active.has()) {
+                String status = rollback.cancel(abandon);
+                output.print(active.flag("Plain") && !abandon ? done + "." : "Stack " + stack + ": " + status + ".");
+            } else {
                 output.print(
-                        "Stack " + stack + (detach ? " is being rolled back" : " is rolled back") + ", with its data.");
-                return 0;
-            } else if (abandon || safe.isUpdating(stack)) {
-                output.print("Stack " + stack + ": " + safe.cancel(stack, abandon, waiting) + ".");
-                return 0;
+                        rollback.undoLast(logins)
+                                ? done + "."
+                                : "Stack " + stack + " is already as it was before its last deploy.");
             }
-            StackRollback.Result result = new StackRollback(api, stack, logins, output::print).undoLastDeployment();
-            List<StackWaiter.Failure> failures = detach
-                    ? List.of()
-                    : new StackWaiter(api, stack, terminal.clock(), wait.timeout(), wait.progress(output))
-                            .await(result);
-            if (!failures.isEmpty()) {
-                throw output.explain(
-                        new DeployFailedException("roll back", stack, failures, "the previous specs are restored"));
-            }
-            output.print("Stack " + stack
-                    + (!result.changed()
-                            ? " is already as it was before its last deploy."
-                            : detach ? " is being rolled back." : " is rolled back."));
             return 0;
+        } catch (DeployFailedException e) {
+            throw output.explain(e);
         }
     }
 }

@@ -63,6 +63,7 @@ final class ImageUpdateListCommand implements Callable<Integer> {
                 ? ImageUpdateCommand.check(daemon.api(), List.of(), false)
                 : daemon.api().get(ImageUpdateCommand.PATH).list("Services");
         List<JsonView> history = daemon.api().list(ImageUpdateCommand.HISTORY_PATH).stream()
+                .filter(update -> !update.flag("Plain"))
                 .limit(all ? Long.MAX_VALUE : HISTORY_DEFAULT)
                 .toList();
         if (format.isJson()) {

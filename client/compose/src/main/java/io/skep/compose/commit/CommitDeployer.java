@@ -6,7 +6,6 @@ import io.skep.common.ControlCharacters;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;
-import io.skep.compose.deploy.StackWaiter;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
 import io.skep.http.JsonText;
@@ -90,9 +89,9 @@ public final class CommitDeployer {
     }
 
     /** Logs the output of the failed tasks, and returns their statuses. */
-    private String explain(List<StackWaiter.Failure> failures) {
+    private String explain(List<DeployFailedException.Failure> failures) {
         StringBuilder statuses = new StringBuilder();
-        for (StackWaiter.Failure failure : failures) {
+        for (DeployFailedException.Failure failure : failures) {
             statuses.append(". ").append(failure.service()).append(": ").append(failure.status());
             failure.log().forEach(line -> log(failure.task() + " | " + line));
         }

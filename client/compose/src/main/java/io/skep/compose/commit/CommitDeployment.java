@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.certs.TextDecoder;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployOptions;
-import io.skep.compose.deploy.SafeDeployer;
 import io.skep.compose.deploy.ShippingOptions;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
@@ -57,7 +56,7 @@ final class CommitDeployment {
     }
 
     Result run() throws IOException, InterruptedException {
-        SafeDeployer safe = new SafeDeployer(api, log);
+        StackDeployer deployer = new StackDeployer(api, log);
         Diagnostics diagnostics = new Diagnostics();
         StoredLogins logins = new StoredLogins(request.logins(), redactor);
         MissingImages missingImages = new MissingImages(api, logins, redactor);
@@ -71,7 +70,7 @@ final class CommitDeployment {
             }
             // Converting first tells the redactor the secrets that a resumed update's failed task may have logged.
             stack = project.convert(StackPlanner.deployed(api, request.stack()), diagnostics);
-            if (safe.resume(request.stack(), request.id(), waiting(false))) {
+            if (deployer.resume(request.stack(), request.id(), waiting(false))) {
                 return Result.DEPLOYED;
             }
             if (missingImages.explain(request.retryCause(), stack)) {
@@ -88,16 +87,15 @@ final class CommitDeployment {
         }
         requireNoDataLeft(plan);
         boolean changed = plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
-        if (request.safe()) {
+        try {
             // A commit that leaves this stack alone must not fail because a service happens to be down.
-            safe.deploy(plan, request.toString(), request.id(), waiting(!changed));
-        } else {
-            try {
-                new StackDeployer(api, log).deploy(plan, waiting(false));
-            } catch (DeployFailedException e) {
-                // A rolling update does not pull first.
-                throw missingImages.explain(e.withCauses(), stack) ? new AbortedException(e.withCauses()) : e;
-            }
+            deployer.deploy(
+                    plan,
+                    new StackDeployer.Submission(request.safe(), request.toString(), request.id()),
+                    waiting(request.safe() && !changed));
+        } catch (DeployFailedException e) {
+            // A plain deployment does not pull first.
+            throw missingImages.explain(e.withCauses(), stack) ? new AbortedException(e.withCauses()) : e;
         }
         return changed ? Result.DEPLOYED : Result.UNCHANGED;
     }

@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.compose.deploy.StackWaiter.Failure;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -11,6 +11,20 @@ import java.util.stream.Collectors;
 public final class DeployFailedException extends IOException {
     private static final long serialVersionUID = 1;
 
+    /**
+     * A service that did not come up.
+     *
+     * @param blocked whether it only waits for another service that did not come up
+     * @param why the response of {@code GET /skep/why}; empty if it is not available
+     * @param task the ID of the task that failed last, or empty
+     * @param log the last lines of that task
+     */
+    public record Failure(String service, String status, boolean blocked, JsonView why, String task, List<String> log) {
+        public static String names(List<Failure> failures) {
+            return failures.stream().map(Failure::service).collect(Collectors.joining(", "));
+        }
+    }
+
     private final transient List<Failure> failures;
 
     /** @param outcome the state of the stack in words, or empty */
@@ -18,6 +32,12 @@ public final class DeployFailedException extends IOException {
         super("failed to " + verb + " stack " + stack + ": " + Failure.names(causes(failures)) + " did not come up; "
                 + (outcome.isEmpty() ? "" : outcome + "; ") + "fix the cause and deploy again");
         this.failures = List.copyOf(failures);
+    }
+
+    /** @param reason completes "because"; may be empty */
+    static String stays(String stack, String reason) {
+        return "the changes so far stay" + (reason.isEmpty() ? "" : ", because " + reason) + " (skep stack rollback "
+                + stack + " undoes them)";
     }
 
     /** Returns the services that only wait for one of {@link #causes}. */

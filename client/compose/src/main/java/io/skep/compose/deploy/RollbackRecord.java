@@ -1,20 +1,32 @@
 package io.skep.compose.deploy;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.skep.common.JsonView;
+import io.skep.common.StackRecords;
+import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.SkepLabel;
+import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.JsonText;
+import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
-/** The previous state of each object that a deployment changes, in the order of the changes. */
+/**
+ * The previous state of each object that a deploy changed, in the order of the changes. It stands in for the history on
+ * managers before feature level 6, as a config of the stack, whose labels make them keep the files and versions it names.
+ */
 record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
     static final RollbackRecord EMPTY = new RollbackRecord(List.of(), List.of());
 
-    /** @param spec as the API shows it; empty if the deployment added the service */
+    /** @param spec as the API shows it; empty if the deploy added the service */
     record ServiceEntry(String name, JsonView spec) {
         boolean wasAdded() {
             return spec.value() == null;
@@ -22,42 +34,90 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
     }
 
     /** @param id of the version that was current */
-    record DataEntry(DataKind kind, String name, String id, Map<String, String> labels) {}
+    record DataEntry(DataKind kind, String name, String id, Map<String, String> labels) {
+        /** Returns whether the version or the labels had to change. Updates no service. */
+        boolean restore(StackApi api, String stack, Consumer<String> progress) throws IOException {
+            JsonView current = api.get(DataPlanner.path(kind, name));
+            boolean otherVersion = !current.text("ID").equals(id);
+            boolean otherLabels =
+                    !current.texts("Spec", "Labels").equals(labels) && stack.equals(labels.get(StackModel.NAMESPACE));
+            if (otherVersion || otherLabels) {
+                progress.accept("Restoring " + kind.word() + " " + name);
+            }
+            if (otherVersion) {
+                DataPlanner.restore(api, kind, name, id);
+            }
+            if (otherLabels) {
+                String path = DataPlanner.path(kind, id);
+                Map<String, Object> spec = SpecEdits.with(api.get(path).fields("Spec"), labels, "Labels");
+                api.update(path, SpecEdits.with(spec, "", "Data"), "");
+            }
+            return otherVersion || otherLabels;
+        }
+    }
 
     boolean isEmpty() {
         return services.isEmpty() && data.isEmpty();
     }
 
-    boolean has(DataKind kind, String name) {
-        return data.stream()
-                .anyMatch(entry -> entry.kind() == kind && entry.name().equals(name));
-    }
-
-    /** Adds the objects that only a later deployment changes. */
-    RollbackRecord followedBy(RollbackRecord later) {
+    /** Returns the record of a stack; empty if it has none. */
+    static RollbackRecord read(StackApi api, String stack) throws IOException {
+        List<JsonView> configs = configs(api, stack);
+        if (configs.isEmpty()) {
+            return EMPTY;
+        }
+        JsonView config = configs.getLast().at("Spec");
+        if (config.text("Data").isEmpty()) {
+            throw new IOException("access denied: reading config " + config.text("Name") + " needs the operator role");
+        }
+        JsonView document = JsonView.read(Base64.getDecoder().decode(config.text("Data")));
+        List<DataEntry> data = new ArrayList<>();
+        for (DataKind kind : DataKind.values()) {
+            for (JsonView entry : document.list(kind.field("s"))) {
+                data.add(new DataEntry(kind, entry.text("Name"), entry.text("ID"), entry.texts("Labels")));
+            }
+        }
         return new RollbackRecord(
-                firstOfEach(services, later.services, ServiceEntry::name),
-                firstOfEach(data, later.data, entry -> entry.kind() + " " + entry.name()));
+                document.list("Services").stream()
+                        .map(entry -> new ServiceEntry(entry.text("Name"), entry.at("Spec")))
+                        .toList(),
+                data);
     }
 
-    private static <T> List<T> firstOfEach(List<T> first, List<T> second, Function<T, String> key) {
-        Map<String, T> all = new LinkedHashMap<>();
-        Stream.concat(first.stream(), second.stream()).forEach(entry -> all.putIfAbsent(key.apply(entry), entry));
-        return List.copyOf(all.values());
+    /** Stores this record in place of the stack's earlier one. */
+    void save(StackApi api, String stack) throws IOException {
+        List<JsonView> earlier = configs(api, stack);
+        Map<String, String> labels = new HashMap<>(Map.of(
+                StackModel.NAMESPACE,
+                stack,
+                SkepLabel.FILES_KEEP.key(),
+                services.stream()
+                        .flatMap(entry -> entry.spec().list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts").stream())
+                        .flatMap(mount -> ShippedFiles.trees(mount.texts("VolumeOptions", "Labels")).stream())
+                        .distinct()
+                        .collect(Collectors.joining(",")),
+                SkepLabel.VERSIONS_KEEP.key(),
+                data.stream().map(DataEntry::id).collect(Collectors.joining(","))));
+        labels.values().removeIf(String::isEmpty);
+        api.post(
+                "/configs/create",
+                Map.of(
+                        "Name", StackRecords.name(stack, earlier.isEmpty() ? 1 : number(earlier.getLast()) + 1),
+                        "Labels", labels,
+                        "Data", Base64.getEncoder().encodeToString(toJson().getBytes(UTF_8))));
+        for (JsonView config : earlier) {
+            api.deleteIfExists("/configs/" + config.text("ID"));
+        }
     }
 
-    String toJson() {
-        Map<String, Object> document = new LinkedHashMap<>();
+    private String toJson() {
+        Map<String, Object> document = new HashMap<>();
         document.put(
                 "Services",
                 services.stream()
                         .map(entry -> entry.wasAdded()
                                 ? Map.of("Name", entry.name())
-                                : Map.of(
-                                        "Name",
-                                        entry.name(),
-                                        "Spec",
-                                        entry.spec().fields()))
+                                : Map.of("Name", entry.name(), "Spec", entry.spec().fields()))
                         .toList());
         for (DataKind kind : DataKind.values()) {
             document.put(
@@ -70,17 +130,26 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
         return JsonText.compact(document);
     }
 
-    static RollbackRecord of(JsonView document) {
-        List<DataEntry> data = new ArrayList<>();
-        for (DataKind kind : DataKind.values()) {
-            for (JsonView entry : document.list(kind.field("s"))) {
-                data.add(new DataEntry(kind, entry.text("Name"), entry.text("ID"), entry.texts("Labels")));
-            }
+    static void clear(StackApi api, String stack) throws IOException {
+        for (String id : ids(api, stack)) {
+            api.deleteIfExists("/configs/" + id);
         }
-        return new RollbackRecord(
-                document.list("Services").stream()
-                        .map(entry -> new ServiceEntry(entry.text("Name"), entry.at("Spec")))
-                        .toList(),
-                data);
+    }
+
+    static List<String> ids(StackApi api, String stack) throws IOException {
+        return configs(api, stack).stream().map(config -> config.text("ID")).toList();
+    }
+
+    /** Returns the record configs, oldest first. There are two if a client was interrupted while replacing one. */
+    private static List<JsonView> configs(StackApi api, String stack) throws IOException {
+        return api.list("configs", stack).stream()
+                .filter(config -> StackRecords.isRecord(config.text("Spec", "Name"))
+                        && config.text("Spec", "Name").equals(StackRecords.name(stack, number(config))))
+                .sorted(Comparator.comparingLong(RollbackRecord::number))
+                .toList();
+    }
+
+    private static long number(JsonView config) {
+        return StackRecords.number(config.text("Spec", "Name"));
     }
 }

@@ -18,10 +18,6 @@ public final class SafeUpdateFailedException extends IOException {
         this.log = List.copyOf(log);
     }
 
-    boolean isUndone() {
-        return !update.text("Phase").equals("abandoned");
-    }
-
     /** Returns whether it failed before the new version ran, and the previous one is as healthy as before. */
     public boolean isAborted() {
         return update.text("Phase").equals("aborted")

@@ -32,6 +32,35 @@ public final class StackApi extends ApiClient {
         return list("/" + kind + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))));
     }
 
+    /** Returns the deployments of a stack, newest first; none on a manager that does not know them. */
+    List<JsonView> deployments(String stack) throws IOException {
+        try {
+            return list("/skep/stack-updates?stack=" + ApiRequest.encode(stack));
+        } catch (ApiStatusException e) {
+            if (isUnsupported(e)) {
+                return List.of();
+            }
+            throw e;
+        }
+    }
+
+    void requireSafeUpdates(String stack) throws IOException {
+        try {
+            var _ = list("/skep/stack-updates?stack=" + ApiRequest.encode(stack));
+        } catch (ApiStatusException e) {
+            throw isUnsupported(e) ? new IOException("this manager does not support safe updates; upgrade Skep", e) : e;
+        }
+    }
+
+    /** Earlier releases lack the endpoint, and deny unknown ones to operators. */
+    static boolean isUnsupported(ApiStatusException e) {
+        return e.status() == 501 || e.status() == 403;
+    }
+
+    static String stackPath(String stack, String action) {
+        return "/skep/stacks/" + ApiRequest.encode(stack) + "/" + action;
+    }
+
     TaskEvents followTasks(List<JsonView> services) throws IOException {
         return new TaskEvents(
                 this::connect,

@@ -1,6 +1,9 @@
 package io.skep.compose.deploy;
 
+import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
 
 /**
  * What a deployment does to one object.
@@ -22,5 +25,35 @@ public record StackChange(String kind, String name, Action action, List<Field> f
 
     StackChange(String kind, String name, Action action) {
         this(kind, name, action, List.of(), List.of());
+    }
+
+    @FunctionalInterface
+    interface Request {
+        void send() throws IOException;
+    }
+
+    /** Returns a line such as "Creating service web". */
+    String inProgress() {
+        return action.name().charAt(0) + verb().substring(1, verb().length() - 1) + "ing " + kind + " " + name;
+    }
+
+    /** Reports and sends the request for this change, unless there is none to make. */
+    void make(Consumer<String> progress, Request request) throws IOException {
+        if (action == Action.UNCHANGED) {
+            return;
+        }
+        progress.accept(inProgress());
+        try {
+            request.send();
+        } catch (IOException e) {
+            throw new IOException(
+                    "failed to " + verb() + " " + kind + " " + name + ": " + e.getMessage()
+                            + "; deploy again to complete the stack",
+                    e);
+        }
+    }
+
+    private String verb() {
+        return action.name().toLowerCase(Locale.ROOT);
     }
 }

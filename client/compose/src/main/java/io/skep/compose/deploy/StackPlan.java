@@ -1,10 +1,12 @@
 package io.skep.compose.deploy;
 
+import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The steps that bring a stack in line with its files. A manager has accepted them in a dry run.
@@ -48,6 +50,28 @@ public record StackPlan(
         String name() {
             return change.name();
         }
+
+        /** The API shows the default, pause, also for a service whose file has no failure action. */
+        boolean keepsFailedUpdate() {
+            return new JsonView(spec).text("UpdateConfig", "FailureAction").matches("pause|continue");
+        }
+    }
+
+    List<String> serviceNames() {
+        return services.stream().map(ServiceStep::name).toList();
+    }
+
+    List<ServiceStep> changedServices() {
+        return services.stream()
+                .filter(step -> step.change().action() != StackChange.Action.UNCHANGED)
+                .toList();
+    }
+
+    /** Reports a manager's warnings about a service, except those that planning has shown. */
+    void reportWarnings(List<String> warnings, Consumer<String> progress) {
+        warnings.stream()
+                .filter(warning -> leftData.stream().noneMatch(shown -> warning.startsWith(shown.subject())))
+                .forEach(warning -> progress.accept("WARNING: " + warning));
     }
 
     public List<StackChange> changes() {

@@ -3,13 +3,14 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.CannedDaemon.CONNECTION_LOST;
 import static io.skep.compose.deploy.CannedDaemon.response;
 import static io.skep.compose.file.TestJson.assertJson;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.skep.common.JsonView;
+import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.DeployOptions.Resolve;
+import io.skep.compose.deploy.StackDeployer.Submission;
 import io.skep.compose.deploy.StackDeployer.Waiting;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.TestProjects;
@@ -29,23 +30,28 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The stack app has the service old. Its new files replace that with web, which needs a network and a secret. */
+/**
+ * The stack app has the service old. Its new files replace that with web, which needs a network and a secret. Unless a
+ * test says otherwise, the update is safe and the managers are those of 0.3.0, which leave the objects to the client.
+ */
 @Timeout(30)
-class SafeDeployerTest {
+class StackDeployerTest {
     private static final String LIST = "/skep/stack-updates";
     private static final String UPDATE = LIST + "/u1";
     private static final String SUBMIT = "/skep/stacks/app/updates";
+    private static final String PROGRESS = "/skep/stacks/app/progress";
     private static final String ROTATE = "/skep/secrets/app_key/rotate";
-    private static final List<String> CLEANUP = List.of("DELETE /secrets/app_key", "DELETE /networks/app_default");
+    private static final List<String> CLEANUP = List.of("DELETE /secrets/created", "DELETE /networks/network");
 
     private final CannedDaemon daemon = new CannedDaemon();
     private final StackApi api = new StackApi(daemon);
     private final List<String> lines = new ArrayList<>();
-    private final SafeDeployer deployer = new SafeDeployer(api, lines::add);
+    private final StackDeployer deployer = new StackDeployer(api, lines::add);
+    private boolean safe = true;
     private Instant now = Instant.EPOCH;
     private Duration clockStep = Duration.ZERO;
 
-    SafeDeployerTest() throws IOException {
+    StackDeployerTest() throws IOException {
         daemon.respond("/services", "[{ID: old, Spec: {Name: app_old}}]");
         daemon.respond("/tasks", "[]");
         daemon.respond("/configs", "[]");
@@ -53,12 +59,25 @@ class SafeDeployerTest {
         daemon.respond("/networks/create", "{Id: network}");
         daemon.respond("/secrets/create", "{ID: created}");
         daemon.respond("/skep/stacks/check", "{Services: [{}]}");
+        daemon.respond("/skep/features", "{Level: 5}");
         daemon.respond(LIST, "[]");
-        daemon.respond(SUBMIT, "{ID: u1, Services: [app_web, app_old]}");
+        daemon.respond(SUBMIT, "{ID: u1, Stack: app, Services: [app_web, app_old]}");
     }
 
     private Waiting waiting(boolean detach) {
         return new Waiting(detach, true, Duration.ofSeconds(90), () -> now = now.plus(clockStep), lines::add);
+    }
+
+    private StackRollback rollback(boolean detach) {
+        return new StackRollback(api, "app", waiting(detach), lines::add);
+    }
+
+    /** Prepares a plain deployment, on managers that carry it out. */
+    private void plain(String submitted) throws IOException {
+        safe = false;
+        daemon.respond("/skep/features", "{Level: 6}");
+        daemon.respond(SUBMIT, "{ID: u1, Stack: app, Plain: true, Phase: starting, " + submitted + "}");
+        daemon.respond(PROGRESS, "{Services: [{Name: app_web, Status: 1/1 running}]}");
     }
 
     private static String update(String fields) throws IOException {
@@ -77,7 +96,7 @@ class SafeDeployerTest {
         DeployOptions options = new DeployOptions(true, Resolve.NEVER, RegistryLogins.NONE);
         StackPlan plan = new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
         daemon.changes().clear();
-        deployer.deploy(plan, "commit abc", "key1", waiting(detach));
+        deployer.deploy(plan, new Submission(safe, "commit abc", "key1"), waiting(detach));
     }
 
     private List<String> changesAfterSubmission() {
@@ -118,14 +137,114 @@ class SafeDeployerTest {
     }
 
     @Test
+    void aPlainDeployOnlySubmitsAndFollows() throws Exception {
+        plain("Applied: [app_old, app_web], Warnings: {app_web: [no route]}");
+        daemon.respond("/configs", "[{ID: r1, Spec: {Name: app_skep-rollback-1}}]");
+        ends("succeeded", "Plain: true, Applied: [app_old, app_web], Notes: [shared]");
+
+        deploy(false);
+
+        assertThat(daemon.changes()).endsWith("POST /networks/create", "POST /secrets/create", "POST " + SUBMIT);
+        assertThat(daemon.received(SUBMIT).flag("Plain")).isTrue();
+        assertJson(daemon.received(SUBMIT).at("Objects"), "{Created: [network, created]}");
+        assertThat(lines)
+                .containsExactly(
+                        "Creating network app_default",
+                        "Creating secret app_key",
+                        "Removing service app_old",
+                        "Creating service app_web",
+                        "WARNING: no route",
+                        "app_web: 1/1 running",
+                        "shared");
+    }
+
+    @Test
+    void aDetachedDeployWaitsOnlyForItsMigrations() throws Exception {
+        plain("Applied: [app_web], Pending: [app_old]");
+        daemon.respondInTurn(UPDATE, update("Plain: true, Phase: starting, Applied: [app_web, app_old]"));
+
+        deploy(true);
+
+        assertThat(lines)
+                .containsSubsequence(
+                        "Waiting for app_web before updating the other services", "Removing service app_old");
+    }
+
+    @Test
+    void aFailureIsExplainedBeforeTheLeaderRollsItBack() throws Exception {
+        plain("Applied: [app_old, app_web]");
+        String failed = "Plain: true, FailedService: app_web, FailedTask: t1, Error: 'service app_web failed: exit 3'";
+        daemon.respondInTurn(
+                UPDATE,
+                update("Phase: reverting, " + failed),
+                update("Finished: true, Phase: rolled_back, KeptServices: [app_db], " + failed));
+        daemon.respond(PROGRESS, "{Services: [{Name: app_other, Problem: waits, Blocked: true}]}");
+        daemon.respond("/tasks/t1", "{ID: t1, Status: {State: failed}, Spec: {ContainerSpec: {TTY: true}}}");
+        daemon.respondInTurn("/tasks/t1/logs", "HTTP/1.1 200 OK\r\n\r\nno database\n");
+
+        assertThatExceptionOfType(DeployFailedException.class)
+                .isThrownBy(() -> deploy(false))
+                .satisfies(failure -> {
+                    assertThat(failure.blocked()).map(Failure::service).containsExactly("app_other");
+                    assertThat(failure.withCauses())
+                            .contains("app_web did not come up; the stack was rolled back, except for app_db")
+                            .endsWith("app_web: exit 3; last log line: no database");
+                });
+        assertThat(changesAfterSubmission()).isEmpty();
+    }
+
+    @Test
+    void anUnchangedServiceThatIsDownFailsTheCommand() throws Exception {
+        plain("Applied: [app_old, app_web]");
+        ends("succeeded", "Plain: true");
+        daemon.respond(PROGRESS, "{Services: [{Name: app_db, Problem: 'failed: exit 1', Failed: true}]}");
+
+        assertThatExceptionOfType(DeployFailedException.class)
+                .isThrownBy(() -> deploy(false))
+                .withMessageContaining("app_db did not come up; the changes so far stay");
+    }
+
+    @Test
+    void olderManagersGetTheChangesOneByOneAndARecord() throws Exception {
+        safe = false;
+        daemon.respond("/services/create", "{ID: web}");
+
+        deploy(true);
+
+        assertThat(daemon.changes())
+                .containsExactly(
+                        "POST /configs/create",
+                        "POST /networks/create",
+                        "POST /secrets/create",
+                        "DELETE /services/app_old",
+                        "POST /services/create");
+        assertJson(
+                JsonView.read(Base64.getDecoder()
+                                .decode(daemon.received("/configs/create").text("Data")))
+                        .at("Services"),
+                "[{Name: app_old, Spec: {Name: app_old}}, {Name: app_web}]");
+    }
+
+    @Test
+    void aStackThatExceedsADeploymentIsStillDeployed() throws Exception {
+        plain("");
+        daemon.respondInTurn(SUBMIT, response(400, "{message: 'the specs exceed 4 MiB; split the stack'}"));
+        daemon.respond("/services/create", "{ID: web}");
+
+        deploy(true);
+
+        assertThat(changesAfterSubmission()).containsExactly("DELETE /services/app_old", "POST /services/create");
+    }
+
+    @Test
     void aPlanWithoutServiceChangesNeedsNoSafeUpdate() throws Exception {
         daemon.respondInTurn(LIST, response(501, "{}"));
+        daemon.respondInTurn("/skep/features", response(501, "{}"));
         FileUploads none = new FileUploads("app", List.of(), () -> now);
 
         deployer.deploy(
                 new StackPlan("app", List.of(), List.of(), List.of(), List.of(), Set.of(), none, List.of()),
-                "",
-                "",
+                new Submission(true, "", ""),
                 waiting(true));
 
         assertThat(daemon.changes()).isEmpty();
@@ -170,25 +289,20 @@ class SafeDeployerTest {
     }
 
     @Test
-    void aRollbackRestoresARotatedSecretAndTheEarlierRollbackRecord() throws Exception {
+    void aRollbackRestoresARotatedSecret() throws Exception {
         secretChanges();
-        String earlier = Base64.getEncoder()
-                .encodeToString(
-                        "{\"Services\":[{\"Name\":\"app_old\"}],\"Secrets\":[],\"Configs\":[]}".getBytes(UTF_8));
-        daemon.respond("/configs", "[{ID: r1, Spec: {Name: app_skep-rollback-1, Data: '" + earlier + "'}}]");
         ends("rolled_back", "");
 
         assertThatExceptionOfType(SafeUpdateFailedException.class).isThrownBy(() -> deploy(false));
 
         assertJson(daemon.received(ROTATE), "{RestoreID: v1, UpdateServices: false}");
-        assertThat(daemon.received("/configs/create").text("Data")).isEqualTo(earlier);
-        assertThat(daemon.changes()).doesNotContain("DELETE /secrets/app_key");
+        assertThat(daemon.changes()).noneMatch(change -> change.startsWith("DELETE /secrets"));
     }
 
     @Test
     void aFailedCleanupDoesNotHideTheFailedUpdate() throws Exception {
         ends("rolled_back", "");
-        daemon.respondInTurn("/networks/app_default", response(404, "{}"), response(409, "{message: in use}"));
+        daemon.respondInTurn("/networks/network", response(409, "{message: in use}"));
 
         assertThatExceptionOfType(SafeUpdateFailedException.class).isThrownBy(() -> deploy(false));
 
@@ -256,9 +370,9 @@ class SafeDeployerTest {
 
         assertThatIOException().isThrownBy(() -> deploy(false)).withMessage(message);
         assertThatIOException()
-                .isThrownBy(() -> deployer.rollBackData("app", waiting(false)))
+                .isThrownBy(() -> rollback(false).restoreData())
                 .withMessage(message);
-        assertThat(deployer.isUpdating("app")).isFalse();
+        assertThat(rollback(false).active().has()).isFalse();
         assertThat(daemon.changes()).isEmpty();
     }
 
@@ -270,9 +384,9 @@ class SafeDeployerTest {
                 response(200, "[{Finished: true}, {}]"),
                 response(503, "{message: no leader}"));
 
-        assertThat(deployer.isUpdating("app")).isFalse();
-        assertThat(deployer.isUpdating("app")).isTrue();
-        assertThatIOException().isThrownBy(() -> deployer.isUpdating("app")).withMessage("no leader");
+        assertThat(rollback(false).active().has()).isFalse();
+        assertThat(rollback(false).active().has()).isTrue();
+        assertThatIOException().isThrownBy(() -> rollback(false).active()).withMessage("no leader");
     }
 
     @Test
@@ -290,7 +404,7 @@ class SafeDeployerTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "key2"})
     void resumingAwaitsAnotherUpdateWhateverItsOutcome(String key) throws Exception {
-        daemon.respond(LIST, "[{ID: u1}]");
+        daemon.respond(LIST, "[{ID: u1, Stack: app}]");
         daemon.respondInTurn(UPDATE, update("Status: stopping"), update("Finished: true, Phase: rolled_back"));
 
         assertThat(deployer.resume("app", key, waiting(false))).isFalse();
@@ -305,7 +419,7 @@ class SafeDeployerTest {
         daemon.respond("/configs", "[{ID: r1, Spec: {Name: app_skep-rollback-1}}]");
         ends("succeeded", "KeptVolumes: [app_db-old]");
 
-        deployer.rollBackData("app", waiting(false));
+        rollback(false).restoreData();
 
         assertThat(daemon.changes()).containsExactly("POST /skep/stacks/app/rollback", "DELETE /configs/r1");
         assertThat(lines)
@@ -315,7 +429,7 @@ class SafeDeployerTest {
 
         ends("succeeded", "RestartError: web exited");
         assertThatExceptionOfType(SafeUpdateFailedException.class)
-                .isThrownBy(() -> deployer.rollBackData("app", waiting(false)));
+                .isThrownBy(() -> rollback(false).restoreData());
     }
 
     @Test
@@ -323,8 +437,8 @@ class SafeDeployerTest {
         daemon.respond("/skep/stacks/app/cancel", "{ID: u1, Status: stopping}");
         ends("rolled_back", "");
 
-        assertThat(deployer.cancel("app", false, waiting(false))).isEqualTo("rolled_back");
-        assertThat(deployer.cancel("app", true, waiting(true))).isEqualTo("stopping");
+        assertThat(rollback(false).cancel(false)).isEqualTo("rolled_back");
+        assertThat(rollback(true).cancel(true)).isEqualTo("stopping");
         assertThat(daemon.changes())
                 .containsExactly(
                         "POST /skep/stacks/app/cancel?abandon=false", "POST /skep/stacks/app/cancel?abandon=true");

@@ -1,0 +1,167 @@
+package io.skep.compose.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.DeployFailedException.Failure;
+import io.skep.http.ApiRequest;
+import io.skep.http.PollLoop;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Prints the status of a stack's services as a manager reports it, and collects the evidence of their failures. */
+final class ServiceWaiter {
+    static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration UNREACHABLE_MAX = Duration.ofSeconds(60);
+    private static final Duration LOG_TIMEOUT = Duration.ofSeconds(15);
+    private static final int LOG_LINES = 20;
+    private static final int EXPLAINED_MAX = 10;
+    private static final int FRAME_HEADER_BYTES = 8;
+
+    /** Describes services as {@code GET /skep/stacks/{name}/progress} does. */
+    @FunctionalInterface
+    interface Source {
+        JsonView report(List<String> names, String since) throws IOException;
+    }
+
+    private final StackApi api;
+    private final StackDeployer.Waiting waiting;
+    private final Source source;
+    private final Instant deadline;
+    private final Map<String, String> statuses = new HashMap<>();
+    private String since = "";
+
+    ServiceWaiter(StackApi api, String stack, StackDeployer.Waiting waiting) {
+        this(
+                api,
+                waiting,
+                (names, since) -> api.get(StackApi.stackPath(stack, "progress") + "?since=" + ApiRequest.encode(since)
+                        + "&services=" + ApiRequest.encode(String.join(",", names))));
+    }
+
+    /** The timeout applies to all waits together. */
+    ServiceWaiter(StackApi api, StackDeployer.Waiting waiting, Source source) {
+        this.api = api;
+        this.waiting = waiting;
+        this.source = source;
+        this.deadline = waiting.clock().instant().plus(waiting.timeout());
+    }
+
+    /** Returns a limit for the requests of one wait. */
+    PollLoop.OutageLimit outageLimit() {
+        return new PollLoop.OutageLimit(
+                waiting.clock(),
+                UNREACHABLE_MAX,
+                cause -> "failed to follow the deployment: " + cause + "; it continues in the cluster, see skep status");
+    }
+
+    /** Makes the failures of tasks count from a time of the managers' clock, rather than from the first report. */
+    void countFrom(String time) {
+        since = time;
+    }
+
+    JsonView report(List<String> names) throws IOException {
+        JsonView report = source.report(names, since);
+        since = report.text("Since");
+        return report;
+    }
+
+    /** Prints the statuses that have changed, and returns the services that are not healthy. */
+    List<JsonView> poll(List<String> names) throws IOException {
+        List<JsonView> services = report(names).list("Services");
+        for (JsonView service : services) {
+            String status = service.text("Status");
+            if (!status.equals(statuses.put(service.text("Name"), status))) {
+                waiting.status().accept(service.text("Name") + ": " + status);
+            }
+        }
+        return services.stream()
+                .filter(service -> !service.text("Problem").isEmpty())
+                .toList();
+    }
+
+    /** Waits until the named services are healthy, and returns an empty list, or else those that did not come up. */
+    List<Failure> await(List<String> names) throws IOException, InterruptedException {
+        PollLoop.OutageLimit outage = outageLimit();
+        return names.isEmpty()
+                ? List.of()
+                : PollLoop.every(POLL_INTERVAL)
+                        .until(_ -> outage.attempt(() -> poll(names)).flatMap(this::outcome));
+    }
+
+    private Optional<List<Failure>> outcome(List<JsonView> unhealthy) {
+        if (unhealthy.isEmpty() || unhealthy.stream().anyMatch(service -> service.flag("Failed"))) {
+            return Optional.of(failures(unhealthy, false));
+        }
+        return waiting.clock().instant().isAfter(deadline) ? Optional.of(failures(unhealthy, true)) : Optional.empty();
+    }
+
+    /** Explains the services that have failed or wait for one that has. After a timeout, that is all of them. */
+    List<Failure> failures(List<JsonView> unhealthy, boolean timedOut) {
+        List<Failure> failures = new ArrayList<>();
+        boolean allBlocked = timedOut && unhealthy.stream().allMatch(service -> service.flag("Blocked"));
+        for (JsonView service : unhealthy) {
+            String name = service.text("Name");
+            String task = service.text("FailedTask");
+            boolean blocked = service.flag("Blocked") && !service.flag("Failed") && !allBlocked;
+            if (timedOut || blocked || service.flag("Failed") || !task.isEmpty()) {
+                boolean explain = !blocked && failures.stream().filter(each -> !each.blocked()).count() < EXPLAINED_MAX;
+                failures.add(new Failure(
+                        name,
+                        (timedOut ? "timed out: " : "") + cause(service.text("Problem")),
+                        blocked,
+                        explain ? why(name) : JsonView.EMPTY,
+                        task,
+                        explain ? log(task) : List.of()));
+            }
+        }
+        return failures;
+    }
+
+    /** Rewords a problem to follow "did not come up". */
+    static String cause(String problem) {
+        return problem.replaceFirst("^(failed|did not start): ", "");
+    }
+
+    JsonView why(String service) {
+        try {
+            return api.get("/skep/why/" + ApiRequest.encode(service) + "?type=service");
+        } catch (IOException e) {
+            return JsonView.EMPTY;
+        }
+    }
+
+    /** Returns the last lines of a task's log, if it has run. */
+    List<String> log(String taskId) {
+        try {
+            JsonView task = taskId.isEmpty() ? JsonView.EMPTY : api.find("/tasks/" + taskId);
+            if (!DeployedService.state(task).matches("running|failed|complete|shutdown")) {
+                return List.of();
+            }
+            byte[] stream = api.download(ApiRequest.get("/tasks/" + taskId + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES)
+                    .withTimeout(LOG_TIMEOUT));
+            byte[] text = task.flag("Spec", "ContainerSpec", "TTY") ? stream : withoutFrames(stream);
+            return new String(text, UTF_8).lines().toList();
+        } catch (IOException e) {
+            return List.of("(failed to read the log: " + e.getMessage() + ")");
+        }
+    }
+
+    private static byte[] withoutFrames(byte[] stream) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        for (int at = 0; at + FRAME_HEADER_BYTES <= stream.length; ) {
+            int length = Math.clamp(ByteBuffer.wrap(stream).getInt(at + 4), 0, stream.length - at - FRAME_HEADER_BYTES);
+            text.write(stream, at + FRAME_HEADER_BYTES, length);
+            at += FRAME_HEADER_BYTES + length;
+        }
+        return text.toByteArray();
+    }
+}

@@ -5,8 +5,8 @@ import static io.skep.cli.engine.JsonFields.printable;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.status.WhyCommand;
 import io.skep.compose.deploy.DeployFailedException;
-import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.DeployFailedException.Failure;
+import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.dashboard.UserErrorText;
 import java.io.PrintWriter;
 

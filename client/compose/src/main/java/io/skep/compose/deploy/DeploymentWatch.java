@@ -169,7 +169,8 @@ final class DeploymentWatch {
                 plan.reportWarnings(update.strings("Warnings", change.name()), progress);
             }
         }
-        List<String> awaited = fresh.stream().filter(plan.serviceNames()::contains).toList();
+        List<String> awaited =
+                fresh.stream().filter(plan.serviceNames()::contains).toList();
         if (!update.list("Pending").isEmpty() && !awaited.isEmpty()) {
             progress.accept("Waiting for " + String.join(", ", awaited) + " before updating the other services");
         }

@@ -56,10 +56,14 @@ final class DirectDeployer {
 
     private RollbackRecord record(Map<String, DeployedService> before) {
         return new RollbackRecord(
-                Stream.concat(plan.removals().stream(), plan.changedServices().stream().map(ServiceStep::change))
+                Stream.concat(
+                                plan.removals().stream(),
+                                plan.changedServices().stream().map(ServiceStep::change))
                         .map(change -> new ServiceEntry(
                                 change.name(),
-                                before.containsKey(change.name()) ? before.get(change.name()).spec() : JsonView.EMPTY))
+                                before.containsKey(change.name())
+                                        ? before.get(change.name()).spec()
+                                        : JsonView.EMPTY))
                         .toList(),
                 objects.previous());
     }
@@ -109,7 +113,8 @@ final class DirectDeployer {
             }
         }
         // The scheduler must know the constraints of a service's companions when it places that service.
-        last.sort(Comparator.comparing(step -> !label(step, SkepLabel.NETWORK_MODE).startsWith("service:")));
+        last.sort(Comparator.comparing(
+                step -> !label(step, SkepLabel.NETWORK_MODE).startsWith("service:")));
         for (ServiceStep step : last) {
             submit(step);
         }
@@ -170,7 +175,8 @@ final class DirectDeployer {
         return !current.isJob()
                 && !container.text("Image").equals(old.spec().text(TASK, CONTAINER, "Image"))
                 && container.list("Mounts").stream()
-                        .anyMatch(mount -> !mount.flag("ReadOnly") && !mount.text("Source").isEmpty());
+                        .anyMatch(mount ->
+                                !mount.flag("ReadOnly") && !mount.text("Source").isEmpty());
     }
 
     private static String label(ServiceStep step, SkepLabel label) {

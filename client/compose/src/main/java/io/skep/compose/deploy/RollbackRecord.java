@@ -21,7 +21,8 @@ import java.util.stream.Collectors;
 
 /**
  * The previous state of each object that a deploy changed, in the order of the changes. It stands in for the history on
- * managers before feature level 6, as a config of the stack, whose labels make them keep the files and versions it names.
+ * managers before feature level 6, as a config of the stack, whose labels make them keep the files and versions it
+ * names.
  */
 record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
     static final RollbackRecord EMPTY = new RollbackRecord(List.of(), List.of());
@@ -117,7 +118,11 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
                 services.stream()
                         .map(entry -> entry.wasAdded()
                                 ? Map.of("Name", entry.name())
-                                : Map.of("Name", entry.name(), "Spec", entry.spec().fields()))
+                                : Map.of(
+                                        "Name",
+                                        entry.name(),
+                                        "Spec",
+                                        entry.spec().fields()))
                         .toList());
         for (DataKind kind : DataKind.values()) {
             document.put(

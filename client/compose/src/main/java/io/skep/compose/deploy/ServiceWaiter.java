@@ -60,7 +60,8 @@ final class ServiceWaiter {
         return new PollLoop.OutageLimit(
                 waiting.clock(),
                 UNREACHABLE_MAX,
-                cause -> "failed to follow the deployment: " + cause + "; it continues in the cluster, see skep status");
+                cause ->
+                        "failed to follow the deployment: " + cause + "; it continues in the cluster, see skep status");
     }
 
     /** Makes the failures of tasks count from a time of the managers' clock, rather than from the first report. */
@@ -113,7 +114,8 @@ final class ServiceWaiter {
             String task = service.text("FailedTask");
             boolean blocked = service.flag("Blocked") && !service.flag("Failed") && !allBlocked;
             if (timedOut || blocked || service.flag("Failed") || !task.isEmpty()) {
-                boolean explain = !blocked && failures.stream().filter(each -> !each.blocked()).count() < EXPLAINED_MAX;
+                boolean explain = !blocked
+                        && failures.stream().filter(each -> !each.blocked()).count() < EXPLAINED_MAX;
                 failures.add(new Failure(
                         name,
                         (timedOut ? "timed out: " : "") + cause(service.text("Problem")),
@@ -146,8 +148,9 @@ final class ServiceWaiter {
             if (!DeployedService.state(task).matches("running|failed|complete|shutdown")) {
                 return List.of();
             }
-            byte[] stream = api.download(ApiRequest.get("/tasks/" + taskId + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES)
-                    .withTimeout(LOG_TIMEOUT));
+            byte[] stream =
+                    api.download(ApiRequest.get("/tasks/" + taskId + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES)
+                            .withTimeout(LOG_TIMEOUT));
             byte[] text = task.flag("Spec", "ContainerSpec", "TTY") ? stream : withoutFrames(stream);
             return new String(text, UTF_8).lines().toList();
         } catch (IOException e) {

@@ -195,9 +195,7 @@ public final class StackDeployer {
                                 .map(step -> Map.of("Spec", objects.spec(step), "RegistryAuth", step.registryAuth()))
                                 .toList()));
         if (upgraded) {
-            request.put(
-                    "Objects",
-                    Map.of("Created", objects.createdIds()));
+            request.put("Objects", Map.of("Created", objects.createdIds()));
         }
         if (!submission.safe()) {
             request.put("Plain", true);

@@ -76,7 +76,8 @@ final class TaskCounts implements ServiceWaiter.Source {
                         .matches("none|on-failure");
         List<JsonView> failed = service.tasks().stream()
                 .filter(task -> !settled.contains(task.text("ID"))
-                        && (DeployedService.hasFailed(task) || (!mayComplete && state(task).equals("complete"))))
+                        && (DeployedService.hasFailed(task)
+                                || (!mayComplete && state(task).equals("complete"))))
                 .toList();
         List<JsonView> tasks = service.newestTasks().stream()
                 .filter(task -> service.upToDate().contains(task.text("ID")))
@@ -90,7 +91,8 @@ final class TaskCounts implements ServiceWaiter.Source {
         String mode = DeployedService.mode(service.spec());
         long wanted = mode.startsWith("Global")
                 ? service.newestTasks().stream()
-                        .filter(task -> up.contains(task) || !task.text("DesiredState").equals("shutdown"))
+                        .filter(task ->
+                                up.contains(task) || !task.text("DesiredState").equals("shutdown"))
                         .count()
                 : service.spec().number("Mode", mode, service.isJob() ? "TotalCompletions" : "Replicas");
         String obstacle = tasks.stream()
@@ -114,12 +116,18 @@ final class TaskCounts implements ServiceWaiter.Source {
         JsonView last = failed.isEmpty() ? JsonView.EMPTY : failed.getLast();
         String error = state(last).equals("complete") ? "it exited with 0" : last.text("Status", "Err");
         return new HashMap<>(Map.of(
-                "Name", name,
-                "Status", status,
-                "Problem", healthy ? "" : failed.isEmpty() ? status : "failed: " + error,
-                "Failed", gaveUp || (up.size() < wanted && crashes >= FAILURES_MAX * (wanted - up.size())),
-                "Blocked", obstacle.startsWith("waiting for"),
-                "FailedTask", last.text("ID")));
+                "Name",
+                name,
+                "Status",
+                status,
+                "Problem",
+                healthy ? "" : failed.isEmpty() ? status : "failed: " + error,
+                "Failed",
+                gaveUp || (up.size() < wanted && crashes >= FAILURES_MAX * (wanted - up.size())),
+                "Blocked",
+                obstacle.startsWith("waiting for"),
+                "FailedTask",
+                last.text("ID")));
     }
 
     private boolean isStable(DeployedService service, JsonView task) {

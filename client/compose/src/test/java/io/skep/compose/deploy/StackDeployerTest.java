@@ -369,9 +369,7 @@ class StackDeployerTest {
         String message = "this manager does not support safe updates; upgrade Skep";
 
         assertThatIOException().isThrownBy(() -> deploy(false)).withMessage(message);
-        assertThatIOException()
-                .isThrownBy(() -> rollback(false).restoreData())
-                .withMessage(message);
+        assertThatIOException().isThrownBy(() -> rollback(false).restoreData()).withMessage(message);
         assertThat(rollback(false).active().has()).isFalse();
         assertThat(daemon.changes()).isEmpty();
     }

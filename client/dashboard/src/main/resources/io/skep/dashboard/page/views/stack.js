@@ -43,6 +43,6 @@ export default function stackPage({ id: name }) {
     findings.length > 0 && card('Needs attention', findingsList(findings)),
     card('Services', serviceTable(services, {})),
     followed && gitCards(followed),
-    updates.length > 0 && card('Safe updates', updateHistory(updates)),
+    updates.length > 0 && card('Deployments', updateHistory(updates)),
   ];
 }

@@ -32,6 +32,10 @@ public final class StackUpdatePolicy {
                 .clearPrevious()
                 .clearSurvey()
                 .setCaller(ApiCaller.newBuilder().setName(update.getCaller().getName()));
+        if (update.getPreviousCount() > 0) {
+            // Shows only that specs are kept.
+            shown.addPrevious(Service.getDefaultInstance());
+        }
         shown.getRequestBuilder().clearServices();
         shown.getNodesBuilderList().forEach(NodeWork.Builder::clearImages);
         return shown.build();

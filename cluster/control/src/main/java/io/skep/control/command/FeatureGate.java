@@ -220,6 +220,11 @@ public final class FeatureGate {
     }
 
     private static Feature of(ChangeStackUpdate change) {
+        if (change.hasDeleteCopy()) {
+            return new Feature("deleting the copy of a safe update", FeatureLevel.OBSERVED_APPS);
+        } else if (change.getRollBack().hasTo() || change.getRollBack().getSpecsOnly()) {
+            return new Feature("a return to an earlier deployment", FeatureLevel.OBSERVED_APPS);
+        }
         return change.getStart().getPlain() || change.getStart().hasObjects()
                 ? new Feature("a deployment by the leader", FeatureLevel.OBSERVED_APPS)
                 : new Feature("a safe update", FeatureLevel.APPLICATIONS);

@@ -4,8 +4,10 @@ import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.wire.Rotation;
+import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The versions of secrets and configs in a spec that a safe update restores. */
@@ -30,6 +32,11 @@ public final class SpecVersions {
 
     /** Makes a spec's versions of its own stack's objects current, unless a service uses the current one. */
     public static void makeCurrent(Transaction transaction, ServiceSpec spec) {
+        makeCurrent(transaction, spec, _ -> true);
+    }
+
+    /** Does the same, but only a matching service keeps a version current. */
+    public static void makeCurrent(Transaction transaction, ServiceSpec spec, Predicate<Service> counts) {
         for (DataVersion version : of(transaction.state(), spec).toList()) {
             ClusterState state = transaction.state();
             DataVersion current = version.current(state);
@@ -38,6 +45,7 @@ public final class SpecVersions {
                     && !current.isRotated()
                     && StackUpdates.stackOf(version.annotations()).equals(StackUpdates.stackOf(spec.getAnnotations()))
                     && current.services(state).stream()
+                            .filter(counts)
                             .noneMatch(user -> current.isUsedBy(user.getSpec().getTask()))) {
                 version.supersede(transaction, current, Rotation.getDefaultInstance());
             }

@@ -48,6 +48,7 @@ final class RollbackScope {
             if (update.getFirst() || !isUnproven(earlier, now)) {
                 break;
             }
+            update.setReplaces(earlier.getReplaces());
             Map<String, Service> before = byName(earlier.getPreviousList());
             earlier.getAppliedList().forEach(name -> previous.compute(name, (_, _) -> before.get(name)));
             if (earlier.getRequest().getObjects().getCreatedIdsCount() > 0) {
@@ -65,6 +66,7 @@ final class RollbackScope {
     private boolean isUnproven(StackUpdate earlier, Instant now) {
         return (earlier.getPhase() == Phase.FAILED || earlier.getPhase() == Phase.SUPERSEDED)
                 && earlier.getPreviousCount() > 0
+                && !StackHistory.isRollback(earlier)
                 && ProtoTimes.instant(earlier.getFinishedAt())
                         .plus(UNPROVEN_MAX)
                         .isAfter(now)

@@ -9,6 +9,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -29,6 +30,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Applies and restores the service specs of an update. */
@@ -51,7 +53,9 @@ final class StackSpecs {
         if (update.getUndoes().isEmpty()) {
             execute(scratch, now, update, update.getServicesList());
         } else {
-            update.getPreviousList().forEach(service -> requireRestorable(state, update, service.getSpec()));
+            update.getPreviousList().stream()
+                    .filter(service -> update.getServicesList().contains(DisplayFormat.serviceName(service)))
+                    .forEach(service -> requireRestorable(state, update, service.getSpec()));
             restore(scratch, now, update);
             validateRestored(new Transaction(scratch.state(), now), now, update);
         }
@@ -162,6 +166,18 @@ final class StackSpecs {
                             .setUpdateService(updateOf(stored).setRollback(UpdateServiceRequest.Rollback.PREVIOUS))
                             .build());
         }
+    }
+
+    /** Applies the specs of an operator's rollback, which then holds the ones that it has replaced. */
+    void rollBack(Transaction transaction, Instant now, StackUpdate.Builder update) {
+        List<Service> replaced = UpdateRecords.snapshot(transaction.state(), update.getStack());
+        restore(transaction, now, update.build());
+        // Other stacks follow only if the rollback passes the versions on to them.
+        Predicate<Service> holdsVersion = user ->
+                !update.getRequest().hasObjects() || StackUpdates.stackOf(user).equals(update.getStack());
+        update.getPreviousList()
+                .forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec(), holdsVersion));
+        update.clearPrevious().addAllPrevious(replaced).addAllApplied(update.getServicesList());
     }
 
     void restore(Transaction transaction, Instant now, StackUpdate update) {

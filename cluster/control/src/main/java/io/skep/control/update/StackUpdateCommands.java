@@ -11,7 +11,6 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -19,7 +18,6 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
-import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -62,6 +60,7 @@ public final class StackUpdateCommands {
                                 now,
                                 change.getStack(),
                                 change.getCancel().getForce());
+                    case DELETE_COPY -> KeptCopies.delete(transaction, change.getStack(), change.getDeleteCopy());
                     case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
                 });
     }
@@ -106,22 +105,10 @@ public final class StackUpdateCommands {
 
     private String rollBack(
             Transaction transaction, Instant now, StackUpdate.Builder update, ChangeStackUpdate.RollBack request) {
-        ClusterState state = transaction.state();
         requireIdle(transaction, now, update.getStack());
-        StackUpdate undone = StackUpdates.history(state, update.getStack()).reversed().stream()
-                .filter(StackUpdates::hasCopies)
-                .findFirst()
-                .orElseThrow(
-                        () -> new CommandException(
-                                Code.FAILED_PRECONDITION,
-                                StackUpdates.title(update.getStack())
-                                        + " has no copy of its data: a safe update keeps one for 7 days, and a rollback uses it up; see \"skep volume restore\" for backups"));
-        for (Service service : undone.getPreviousList()) {
-            update.addPrevious(service.toBuilder().setSpec(SpecVersions.withRotations(state, service.getSpec())))
-                    .addServices(DisplayFormat.serviceName(service));
-        }
-        update.setUndoes(undone.getId()).getRequestBuilder().setTimeout(request.getTimeout());
-        return submit(transaction, now, update);
+        return new RollbackTarget(transaction.state(), update, request).choose()
+                ? submit(transaction, now, update)
+                : "";
     }
 
     private String submit(Transaction transaction, Instant now, StackUpdate.Builder update) {
@@ -138,10 +125,18 @@ public final class StackUpdateCommands {
             throw invalid("the old and new specs exceed 4 MiB; split the stack");
         }
         ClusterState after = specs.preview(state, now, requested);
-        List<StackUpdate> history = StackUpdates.history(state, update.getStack());
+        StackHistory history = new StackHistory(state, update.getStack());
         update.setId(ids.nextId())
-                .setNumber(history.isEmpty() ? 1 : history.getLast().getNumber() + 1);
-        if (plain) {
+                .setNumber(
+                        history.entries().isEmpty()
+                                ? 1
+                                : history.entries().getLast().getNumber() + 1)
+                .setReplaces(history.current())
+                .addAllChanges(UpdateChanges.of(state, after, requested));
+        if (plain && StackHistory.isRollback(requested)) {
+            return UpdateRecords.enter(transaction, now, update, Phase.REVERTING)
+                    .getId();
+        } else if (plain) {
             return begin(transaction, now, update);
         }
         update.setProtectsData(new UpdatePlan(state, after, requested).protectsData());

@@ -31,13 +31,13 @@ public final class StackUpdateSupervisor implements Loop {
 
     private final UpdateStep.Leader leader;
     private final StackObjects objects;
+    private final HistoryReaper reaper;
     /** The last records of the deployments that have just finished. */
     private final List<StackUpdate> toSettle = new ArrayList<>();
 
     private final Set<String> activeStacks = new TreeSet<>();
     private final SequencedSet<String> toAdvance = new LinkedHashSet<>();
     private Instant recheckAt;
-    private @Nullable Instant expiryAt;
 
     /** @param surveys passes an update's volume survey to the loops that pin volumes and locate binds */
     public StackUpdateSupervisor(
@@ -51,6 +51,7 @@ public final class StackUpdateSupervisor implements Loop {
         this.leader =
                 new UpdateStep.Leader(now, new StackSpecs(ids, commands), new StackTasks(slots), liveness, surveys);
         this.objects = new StackObjects(commands);
+        this.reaper = new HistoryReaper(state);
         this.recheckAt = now;
         state.stackUpdates().values().forEach(update -> track(state, update));
     }
@@ -61,12 +62,12 @@ public final class StackUpdateSupervisor implements Loop {
             toAdvance.add(update.getStack());
         } else {
             activeStacks.remove(update.getStack());
-            expiryAt = Instant.EPOCH;
         }
     }
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
+        reaper.observe(event, state);
         if (event.object() instanceof StackUpdate update) {
             track(state, update);
             if (update.hasFinishedAt()
@@ -99,29 +100,11 @@ public final class StackUpdateSupervisor implements Loop {
                 new UpdateStep(leader, transaction, now, update).run();
             }
         }
-        if (expiryAt != null && !expiryAt.isAfter(now)) {
-            expire(transaction, now);
-        }
-    }
-
-    /** Skips the stacks that are being updated, because a rollback may be about to use their copies. */
-    private void expire(Transaction transaction, Instant now) {
-        expiryAt = null;
-        for (StackUpdate update : transaction.state().stackUpdates().values()) {
-            if (StackUpdates.isActive(transaction.state(), update.getStack())) {
-                continue;
-            }
-            Instant expiry = UpdateRecords.expiry(update);
-            if (!expiry.isAfter(now)) {
-                UpdateRecords.expire(transaction, update);
-            } else if (expiryAt == null || expiry.isBefore(expiryAt)) {
-                expiryAt = expiry;
-            }
-        }
+        reaper.act(transaction, now);
     }
 
     @Override
     public @Nullable Instant nextWake() {
-        return activeStacks.isEmpty() ? expiryAt : recheckAt;
+        return activeStacks.isEmpty() ? reaper.nextWake() : recheckAt;
     }
 }

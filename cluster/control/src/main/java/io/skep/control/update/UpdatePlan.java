@@ -100,7 +100,7 @@ final class UpdatePlan {
     }
 
     private void addCopiedVolumes(StackUpdate undone, WritableData data, List<String> obstacles) {
-        for (NodeWork work : undone.getNodesList()) {
+        for (NodeWork work : KeptCopies.works(undone, Copy.COMPLETE).toList()) {
             for (VolumeClaim claim : work.getVolumesList()) {
                 VolumeRecord volume = before.volumes().get(claim.getName());
                 String problem = volume == null ? null : data.problem(volume);
@@ -116,7 +116,7 @@ final class UpdatePlan {
         }
     }
 
-    private static boolean isSame(VolumeRecord volume, NodeWork work, VolumeClaim claim) {
+    static boolean isSame(VolumeRecord volume, NodeWork work, VolumeClaim claim) {
         return volume.getName().equals(claim.getName())
                 && volume.getUid().equals(claim.getUid())
                 && volume.getGeneration() == claim.getGeneration()

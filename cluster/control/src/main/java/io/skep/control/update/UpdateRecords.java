@@ -13,19 +13,13 @@ import io.skep.wire.ScheduleStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
-import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.VolumeRecord;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** Writes the phases and the end of updates, and bounds what finished ones keep. */
+/** Writes the phases and the end of updates. {@link HistoryReaper} bounds what finished ones keep. */
 public final class UpdateRecords {
-    private static final int HISTORY_MAX = 10;
-    private static final Duration COPY_RETENTION = Duration.ofDays(7);
-    private static final Duration HISTORY_RETENTION = Duration.ofDays(90);
-
     private UpdateRecords() {}
 
     /** Ends the updates in a state from a backup. They may have succeeded since, so their copies must not return. */
@@ -68,37 +62,20 @@ public final class UpdateRecords {
                         Kind.VOLUME, volume.toBuilder().clearUpdatingStack().build());
             }
         }
-        boolean undoes = !update.getUndoes().isEmpty();
-        boolean newVersionStays = outcome == Phase.ABANDONED
-                || outcome == Phase.FAILED
-                || outcome == Phase.SUPERSEDED
-                || (outcome == Phase.SUCCEEDED) != undoes;
-        if (!newVersionStays) {
-            update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
-        }
-        update.setFinishedAt(ProtoTimes.timestamp(now))
+        update.setPhase(outcome)
+                .setFinishedAt(ProtoTimes.timestamp(now))
                 .clearSurvey()
                 .getRequestBuilder()
                 .clearServices();
-        if (undoes) {
-            // The copies belong to the update that it undoes.
-            update.clearNodes().clearPrevious();
-        } else if (newVersionStays && StackUpdates.hasCopies(update.build())) {
-            StackUpdates.history(transaction.state(), update.getStack()).stream()
-                    .filter(StackUpdates::hasCopies)
-                    .forEach(earlier -> transaction.put(
-                            Kind.STACK_UPDATE, discard(earlier.toBuilder()).build()));
-        } else if (!update.getRequest().getPlain()
-                && (outcome != Phase.ABANDONED || update.getKeptSuffix().isEmpty())) {
-            discard(update);
+        if (update.getAppliedCount() == 0 || outcome == Phase.ROLLED_BACK) {
+            // A rollback that a leader of an earlier release began has restored its specs without recording that.
+            if (update.getUndoes().isEmpty() || outcome == Phase.SUCCEEDED) {
+                update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
+            }
+            update.clearPrevious();
         }
-        StackUpdate finished = enter(transaction, now, update, outcome);
-        List<StackUpdate> history = StackUpdates.history(transaction.state(), update.getStack());
-        history.stream()
-                .filter(each -> !StackUpdates.hasCopies(each))
-                .limit(Math.max(0, history.size() - HISTORY_MAX))
-                .forEach(old -> transaction.remove(Kind.STACK_UPDATE, old.getId()));
-        announce(transaction, now, finished);
+        KeptCopies.settle(transaction, update);
+        announce(transaction, now, enter(transaction, now, update, outcome));
     }
 
     private static void announce(Transaction transaction, Instant now, StackUpdate update) {
@@ -116,33 +93,6 @@ public final class UpdateRecords {
                     UpdateText.details(state, update),
                     succeeded ? "" : UpdateText.fix(state, update));
         }
-    }
-
-    /** Tells the nodes to delete their copies. */
-    private static StackUpdate.Builder discard(StackUpdate.Builder update) {
-        List<NodeWork> copies = update.getNodesList().stream()
-                .filter(work -> work.getVolumesCount() > 0 && work.getCopy() != Copy.RESTORED)
-                .map(work ->
-                        work.toBuilder().clearImages().setCopy(Copy.DISCARDING).build())
-                .toList();
-        return update.clearPrevious().clearNodes().addAllNodes(copies);
-    }
-
-    /** Returns when a finished update loses its copies, or is removed if it has none. */
-    static Instant expiry(StackUpdate update) {
-        return ProtoTimes.instant(update.getFinishedAt()).plus(keepsData(update) ? COPY_RETENTION : HISTORY_RETENTION);
-    }
-
-    static void expire(Transaction transaction, StackUpdate update) {
-        if (keepsData(update)) {
-            transaction.put(Kind.STACK_UPDATE, discard(update.toBuilder()).build());
-        } else {
-            transaction.remove(Kind.STACK_UPDATE, update.getId());
-        }
-    }
-
-    private static boolean keepsData(StackUpdate update) {
-        return update.getNodesList().stream().anyMatch(work -> work.getCopy() == Copy.COMPLETE);
     }
 
     static boolean isLost(ClusterState state, NodeWork work) {

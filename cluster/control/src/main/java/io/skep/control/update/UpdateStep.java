@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  * restore has no time limit, because neither version may run on half of it.
  *
  * <p>An update that rolls skips stopping, copying and restoring. An operator's rollback goes from STOPPING to
- * RESTORING. A plain deployment rolls and begins at STARTING; it may also end as FAILED or SUPERSEDED.
+ * RESTORING, or begins at REVERTING if it leaves the data alone. A plain deployment rolls and begins at STARTING; it
+ * may also end as FAILED or SUPERSEDED.
  */
 final class UpdateStep {
     private static final Duration WAIT_MAX = Duration.ofHours(1);
@@ -136,6 +137,9 @@ final class UpdateStep {
     }
 
     private void prepare() {
+        if (!exceeds(PREPARATION_MAX) && CopySpace.makeRoom(transaction, next)) {
+            return;
+        }
         requireProgress(PREPARATION_MAX);
         if (update.getNodesList().stream()
                 .anyMatch(work -> !UpdateRecords.isLost(state, work)
@@ -164,9 +168,7 @@ final class UpdateStep {
         if (undone == null) {
             enter(Phase.COPYING);
         } else {
-            transaction.put(
-                    Kind.STACK_UPDATE,
-                    undone.toBuilder().clearNodes().clearPrevious().build());
+            KeptCopies.take(transaction, undone, update);
             beginRestore(".replaced-");
         }
     }
@@ -223,7 +225,10 @@ final class UpdateStep {
     }
 
     private void revert() {
-        if (!update.getProtectsData()) {
+        if (StackHistory.isRollback(update)) {
+            leader.specs().rollBack(transaction, now, next);
+            enter(Phase.RESTARTING);
+        } else if (!update.getProtectsData()) {
             if (update.getFailedService().isEmpty()
                     || Duration.between(ProtoTimes.instant(update.getSince()), now)
                                     .abs()
@@ -247,7 +252,11 @@ final class UpdateStep {
 
     private void restore() {
         if (allCopiesAre(Copy.RESTORED)) {
-            leader.specs().restore(transaction, now, update);
+            if (StackHistory.isRollback(update)) {
+                leader.specs().rollBack(transaction, now, next);
+            } else {
+                leader.specs().restore(transaction, now, update);
+            }
             enter(Phase.RESTARTING);
             leader.tasks().renew(transaction, now, update);
             return;
@@ -263,9 +272,9 @@ final class UpdateStep {
     }
 
     private void reopen() {
-        boolean undone =
-                !update.getUndoes().isEmpty() && !update.getKeptSuffix().isEmpty();
-        StackHealth.Problem problem = problem(name -> undone
+        boolean undone = StackHistory.isRollback(update)
+                && (update.getRequest().getPlain() || !update.getKeptSuffix().isEmpty());
+        StackHealth.Problem problem = problem(name -> (undone && update.getProtectsData())
                 || (wasHealthy(name)
                         && (update.getProtectsData() || update.getAppliedList().contains(name))));
         if (problem == null || problem.fatal() || exceeds(timeout())) {

@@ -12,9 +12,6 @@ import java.util.List;
 
 /** Describes safe updates, in the same words for the API, {@code skep status} and notifications. */
 public final class UpdateText {
-    /** Nodes shorten a volume's name to this before they append the suffix. */
-    private static final int KEPT_NAME_LENGTH_MAX = 200;
-
     private UpdateText() {}
 
     /** Returns what an update is doing, or how it ended. */
@@ -74,6 +71,7 @@ public final class UpdateText {
         if (update.getPhase() == Phase.REVERTING || update.getPhase() == Phase.RESTORING) {
             lines.addAll(nodeProblems(state, update));
         }
+        lines.addAll(update.getNotesList());
         keptVolumes(update).forEach(name -> lines.add("the replaced data is kept in volume " + name));
         return lines;
     }
@@ -101,8 +99,8 @@ public final class UpdateText {
                         || update.getPhase() == Phase.ABANDONED
                 ? List.of()
                 : update.getVolumesList().stream()
-                        .map(name -> name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX))
-                                + update.getKeptSuffix())
+                        .filter(name -> !update.getUnrestoredVolumesList().contains(name))
+                        .map(name -> KeptCopies.keptName(update, name))
                         .toList();
     }
 

@@ -1,7 +1,6 @@
 package io.skep.control.volume;
 
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -10,6 +9,7 @@ import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.time.Instant;
@@ -47,7 +47,9 @@ public final class UpdateOperations {
                 .setNodeId(work.getNodeId())
                 .addAllVolumes(work.getVolumesList());
         if (work.getCopy() == Copy.DISCARDING) {
-            operation.setDiscardCheckpoint(update.getId());
+            operation
+                    .setDiscardCheckpoint(update.getId())
+                    .setDiscardKeptSuffix(update.getPhase() == Phase.ROLLED_BACK ? update.getKeptSuffix() : "");
         } else if (update.getPhase() == Phase.PREPARING && work.getImagesCount() > 0) {
             // The pull comes first, so that the check of the free space accounts for the images.
             operation.clearVolumes().getPullBuilder().addAllImages(work.getImagesList());
@@ -58,10 +60,7 @@ public final class UpdateOperations {
                     .getCheckpointBuilder()
                     .setId(update.getId())
                     .setLast(update.getPhase() == Phase.COPYING)
-                    .addAllKeepIds(StackUpdates.history(state, update.getStack()).stream()
-                            .filter(StackUpdates::hasCopies)
-                            .map(StackUpdate::getId)
-                            .toList());
+                    .addAllKeepIds(keptIds(state, work));
         } else if (update.getPhase() == Phase.RESTORING && work.getCopy() == Copy.COMPLETE && !work.hasRetryAt()) {
             operation
                     .getRestoreCheckpointBuilder()
@@ -74,6 +73,22 @@ public final class UpdateOperations {
         return operation
                 .setId(update.getId() + "/" + kind + "/" + work.getNodeId() + "/" + work.getAttempt())
                 .build();
+    }
+
+    /** Returns the IDs of the kept copies of a node's volumes, which another stack may have mounted earlier. */
+    private static List<String> keptIds(ClusterState state, NodeWork work) {
+        List<String> names = names(work);
+        return state.stackUpdates().values().stream()
+                .filter(update -> update.hasFinishedAt()
+                        && update.getNodesList().stream().anyMatch(each -> each.getCopy() == Copy.COMPLETE)
+                        && update.getVolumesList().stream().anyMatch(names::contains))
+                .map(StackUpdate::getId)
+                .sorted()
+                .toList();
+    }
+
+    private static List<String> names(NodeWork work) {
+        return work.getVolumesList().stream().map(VolumeClaim::getName).toList();
     }
 
     /** Applies a report, and returns whether its operation was current. */
@@ -91,7 +106,12 @@ public final class UpdateOperations {
                 } else if (!next.equals(work)) {
                     transaction.put(
                             Kind.STACK_UPDATE,
-                            update.toBuilder().setNodes(i, next).build());
+                            update.toBuilder()
+                                    .setNodes(i, next)
+                                    .addAllUnrestoredVolumes(names(work).stream()
+                                            .filter(report.getUnrestoredVolumesList()::contains)
+                                            .toList())
+                                    .build());
                 }
                 return true;
             }
@@ -105,7 +125,11 @@ public final class UpdateOperations {
         NodeWork.Builder next = work.toBuilder();
         return switch (report.getState()) {
             case READY ->
-                operation.hasCheckpoint() ? next.setCopy(Copy.CAUGHT_UP).build() : work;
+                operation.hasCheckpoint()
+                        ? next.setCopy(Copy.CAUGHT_UP)
+                                .setBytes(report.getProgress().getTotalBytes())
+                                .build()
+                        : work;
             case SUCCEEDED ->
                 switch (operation.getKindCase()) {
                     case PULL ->

@@ -356,10 +356,12 @@ final class StackUpdateTest {
         assertThat(visibleTo(anna)).isEmpty();
 
         grant("shop");
-        run(start(web("app:2")).setCaller(anna));
+        ServiceSpec.Builder web = web("app:2");
+        web.getTaskBuilder().getContainerBuilder().addEnv("PASSWORD=hidden");
+        run(start(web).setCaller(anna));
         assertThat(visibleTo(anna))
                 .hasSize(2)
-                .noneMatch(update -> update.toString().contains("app:"));
+                .noneMatch(update -> update.toString().matches("(?s).*(hidden|spec \\{|services \\{).*"));
         grant("blog");
         reach(Phase.ABORTED);
     }
@@ -386,13 +388,13 @@ final class StackUpdateTest {
             assertThat(update().getNumber()).isEqualTo(version);
         }
         assertThat(cluster.state().stackUpdates().values())
-                .hasSize(10)
                 .filteredOn(StackUpdates::hasCopies)
-                .containsExactly(update());
+                .hasSize(12);
         pass(1);
         cluster.advance(Duration.ofDays(7));
         pass(1);
-        assertThat(performed.getLast().getDiscardCheckpoint()).isEqualTo(update().getId());
+        assertThat(performed).filteredOn(VolumeOperation::hasDiscardCheckpoint).hasSize(12);
+        assertThat(cluster.state().stackUpdates().values()).hasSize(10).noneMatch(StackUpdates::hasCopies);
     }
 
     private String secretId() {

@@ -1,0 +1,192 @@
+package io.skep.control.update;
+
+import io.skep.common.NodeCondition;
+import io.skep.control.model.Loop;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
+import io.skep.wire.StackUpdate.Phase;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds what finished deployments keep. Successful and failed ones are counted apart, so that no number of failures
+ * costs a stack a version that it can return to.
+ */
+final class HistoryReaper implements Loop {
+    private static final int ENTRIES_MAX = 10;
+    private static final int COPIES_MAX = 20;
+    private static final int FAILED_COPIES_MAX = 2;
+    private static final long SPECS_BYTES_MAX = 16 << 20;
+    private static final Duration REMOVED_STACK_RETENTION = Duration.ofDays(90);
+
+    /** Lets a node report that its disk has room again, before another copy gives way. */
+    private static final Duration RELIEF_PERIOD = Duration.ofSeconds(30);
+
+    private final SequencedSet<String> toCheck = new TreeSet<>();
+    private final Set<String> fullNodes = new TreeSet<>();
+    private @Nullable Instant expiryAt = Instant.EPOCH;
+    private Instant reliefAt = Instant.EPOCH;
+
+    HistoryReaper(ClusterState state) {
+        state.nodes().values().forEach(this::track);
+    }
+
+    private void track(Node node) {
+        // These two directories are reported only if they are on a disk of their own.
+        if (node.getStatus().getState() == NodeStatus.State.READY
+                && node.getDescription().getConditionsList().stream()
+                        .anyMatch(condition -> condition.getType().equals(NodeCondition.Type.DISK_FULL.id())
+                                && !condition.getSubject().matches(".*/(swarm|containerd)"))) {
+            fullNodes.add(node.getId());
+        }
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (event.kind() == Kind.NODE) {
+            fullNodes.remove(event.id());
+            if (event.after() instanceof Node node) {
+                track(node);
+            }
+        } else if (event.after() instanceof StackUpdate update && update.hasFinishedAt()) {
+            toCheck.add(update.getStack());
+        } else if (event.after() == null
+                && event.before() instanceof Service service
+                && state.stackUpdates().size() > 0) {
+            toCheck.add(StackUpdates.stackOf(service));
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        if (expiryAt != null && !expiryAt.isAfter(now)) {
+            expiryAt = null;
+            transaction.state().stackUpdates().values().forEach(update -> toCheck.add(update.getStack()));
+        }
+        while (!toCheck.isEmpty() && !transaction.isFull()) {
+            reap(transaction, now, toCheck.removeFirst());
+        }
+        if (!fullNodes.isEmpty() && !reliefAt.isAfter(now)) {
+            reliefAt = now.plus(RELIEF_PERIOD);
+            fullNodes.forEach(node -> new CopySpace(transaction.state(), node).relieve(transaction));
+        }
+    }
+
+    private void reap(Transaction transaction, Instant now, String stack) {
+        ClusterState state = transaction.state();
+        StackHistory history = new StackHistory(state, stack);
+        if (history.entries().isEmpty()) {
+            return;
+        }
+        expire(transaction, now, newest(history, KeptCopies::exists), COPIES_MAX);
+        expire(
+                transaction,
+                now,
+                newest(history, update -> !KeptCopies.failedData(state, update).isEmpty()),
+                FAILED_COPIES_MAX);
+        boolean removed = !StackUpdates.isActive(state, stack)
+                && StackUpdates.services(state, stack).isEmpty();
+        trim(transaction, now, new StackHistory(transaction.state(), stack), removed);
+    }
+
+    private void expire(Transaction transaction, Instant now, List<StackUpdate> updates, int limit) {
+        for (int i = 0; i < updates.size(); i++) {
+            StackUpdate update = updates.get(i);
+            if (!KeptCopies.isInUse(transaction.state(), update)) {
+                if (i >= limit) {
+                    KeptCopies.discard(transaction, update, "gave way to " + limit + " newer copies");
+                } else if (isDue(now, KeptCopies.expiry(update))) {
+                    KeptCopies.discard(transaction, update, "has expired");
+                }
+            }
+        }
+    }
+
+    private void trim(Transaction transaction, Instant now, StackHistory history, boolean removed) {
+        ClusterState state = transaction.state();
+        // The records whose specs stay, the most valuable first.
+        Set<StackUpdate> holders = new LinkedHashSet<>(newest(history, KeptCopies::exists));
+        Set<Long> listed = new TreeSet<>();
+        holders.forEach(update -> listed.add(history.replacedBy(update)));
+        for (boolean succeeded : List.of(true, false)) {
+            newest(history, update -> (update.getPhase() == Phase.SUCCEEDED) == succeeded).stream()
+                    .limit(ENTRIES_MAX)
+                    .filter(update -> !removed
+                            || !isDue(
+                                    now,
+                                    ProtoTimes.instant(update.getFinishedAt()).plus(REMOVED_STACK_RETENTION)))
+                    .forEach(update -> listed.add(update.getNumber()));
+        }
+        if (!removed) {
+            listed.add(history.current());
+            newest(history, update -> listed.contains(update.getNumber()))
+                    .forEach(update -> history.specsOf(update.getNumber()).ifPresent(holders::add));
+            holders.addAll(newest(
+                    history,
+                    update -> listed.contains(update.getNumber())
+                            && (history.replacedBy(update) == 0 || listed.contains(history.replacedBy(update)))));
+        }
+        long bytes = 0;
+        Set<Long> withSpecs = new TreeSet<>();
+        for (StackUpdate holder : holders) {
+            bytes += holder.getSerializedSize();
+            if (bytes <= SPECS_BYTES_MAX || holder.getNumber() == history.current()) {
+                withSpecs.add(holder.getNumber());
+            }
+        }
+        for (StackUpdate update :
+                newest(history, each -> !withSpecs.contains(each.getNumber()) && !KeptCopies.isInUse(state, each))) {
+            if (KeptCopies.exists(update)) {
+                KeptCopies.discard(
+                        transaction, update.toBuilder().clearPrevious().build(), "gave way to newer specs");
+            } else if (!listed.contains(update.getNumber()) && !awaitsDeletion(state, update)) {
+                transaction.remove(Kind.STACK_UPDATE, update.getId());
+            } else if (update.getPreviousCount() > 0) {
+                transaction.put(
+                        Kind.STACK_UPDATE, update.toBuilder().clearPrevious().build());
+            }
+        }
+    }
+
+    private static boolean awaitsDeletion(ClusterState state, StackUpdate update) {
+        return !KeptCopies.failedData(state, update).isEmpty()
+                || KeptCopies.works(update, Copy.DISCARDING)
+                        .anyMatch(work -> state.nodes().get(work.getNodeId()) != null);
+    }
+
+    /** Returns the matching deployments that have finished, newest first. */
+    private static List<StackUpdate> newest(StackHistory history, Predicate<StackUpdate> matches) {
+        return history.entries().reversed().stream()
+                .filter(update -> update.hasFinishedAt() && matches.test(update))
+                .toList();
+    }
+
+    /** Returns whether a time has come, and otherwise wakes up for it. */
+    private boolean isDue(Instant now, Instant time) {
+        if (time.isAfter(now) && (expiryAt == null || time.isBefore(expiryAt))) {
+            expiryAt = time;
+        }
+        return !time.isAfter(now);
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return fullNodes.isEmpty() || (expiryAt != null && expiryAt.isBefore(reliefAt)) ? expiryAt : reliefAt;
+    }
+}

@@ -1,0 +1,84 @@
+package io.skep.control.update;
+
+import io.skep.common.ShellWords;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The deployments of one stack, and what is kept to return to them.
+ *
+ * <p>A record holds the specs and the copy from just before it, so a return to deployment N uses the record that
+ * replaced N. Number 0 stands for what the stack was before its first recorded deployment.
+ */
+public final class StackHistory {
+    private final String stack;
+    private final List<StackUpdate> entries;
+
+    public StackHistory(ClusterState state, String stack) {
+        this.stack = stack;
+        this.entries = StackUpdates.history(state, stack);
+    }
+
+    /** Returns all deployments, oldest first. */
+    public List<StackUpdate> entries() {
+        return entries;
+    }
+
+    /** Returns whether a deployment has finished and left the stack with other specs or data. */
+    public static boolean tookEffect(StackUpdate update) {
+        return update.hasFinishedAt()
+                && (update.getPhase() == Phase.SUCCEEDED
+                        || (update.getPhase() != Phase.ROLLED_BACK && update.getAppliedCount() > 0));
+    }
+
+    public static boolean isRollback(StackUpdate update) {
+        return !update.getUndoes().isEmpty();
+    }
+
+    /** Returns the number of the last deployment that took effect. */
+    public long current() {
+        return last(StackHistory::tookEffect).map(StackUpdate::getNumber).orElse(0L);
+    }
+
+    /** Returns the number of the deployment whose specs and data a record holds. */
+    public long replacedBy(StackUpdate update) {
+        return update.hasReplaces()
+                ? update.getReplaces()
+                : last(earlier -> earlier.getNumber() < update.getNumber() && tookEffect(earlier))
+                        .map(StackUpdate::getNumber)
+                        .orElse(0L);
+    }
+
+    public Optional<StackUpdate> entry(long number) {
+        return last(update -> update.getNumber() == number);
+    }
+
+    /** Returns the record that holds the specs of a deployment. */
+    public Optional<StackUpdate> specsOf(long number) {
+        return last(update -> update.hasFinishedAt() && update.getPreviousCount() > 0 && replacedBy(update) == number);
+    }
+
+    /** Returns the record that holds a copy of the data as a deployment left it. */
+    public Optional<StackUpdate> copyOf(long number) {
+        return last(update -> KeptCopies.exists(update) && replacedBy(update) == number);
+    }
+
+    /** Returns the command that undoes a deployment and all later ones. */
+    public String undoCommand(StackUpdate update, boolean data) {
+        return "skep stack rollback " + ShellWords.quote(stack) + " --to " + replacedBy(update)
+                + (data ? " --data" : "");
+    }
+
+    public String command() {
+        return "skep stack history " + ShellWords.quote(stack);
+    }
+
+    Optional<StackUpdate> last(Predicate<StackUpdate> matches) {
+        return entries.reversed().stream().filter(matches).findFirst();
+    }
+}

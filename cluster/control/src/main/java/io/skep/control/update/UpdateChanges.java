@@ -1,0 +1,47 @@
+package io.skep.control.update;
+
+import io.skep.common.ControlCharacters;
+import io.skep.control.model.SpecFingerprints;
+import io.skep.store.ClusterState;
+import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Summarizes what a deployment changes, in a bounded size, because the summary outlasts its specs. */
+final class UpdateChanges {
+    private static final int LINES_MAX = 20;
+    private static final int LINE_LENGTH_MAX = 300;
+
+    private UpdateChanges() {}
+
+    static List<String> of(ClusterState before, ClusterState after, StackUpdate update) {
+        List<String> lines = new ArrayList<>();
+        String prefix = update.getStack() + "_";
+        for (String name : update.getServicesList()) {
+            Service old = before.services().byName(name);
+            Service next = after.services().byName(name);
+            if (old == null || next == null || !old.getSpec().equals(next.getSpec())) {
+                String line = ControlCharacters.escape(
+                        name.substring(name.startsWith(prefix) ? prefix.length() : 0) + ": " + describe(old, next));
+                lines.add(line.length() > LINE_LENGTH_MAX ? line.substring(0, LINE_LENGTH_MAX) + "..." : line);
+            }
+        }
+        int more = lines.size() - LINES_MAX;
+        if (more > 0) {
+            lines.subList(LINES_MAX, lines.size()).clear();
+            lines.add("and " + more + " more");
+        }
+        return lines;
+    }
+
+    private static String describe(@Nullable Service old, @Nullable Service next) {
+        if (old == null || next == null) {
+            return next == null ? "removed" : "added";
+        }
+        List<String> changes =
+                SpecFingerprints.changes(SpecFingerprints.of(old.getSpec()), SpecFingerprints.of(next.getSpec()));
+        return changes.isEmpty() ? "redeployed" : String.join(", ", changes);
+    }
+}

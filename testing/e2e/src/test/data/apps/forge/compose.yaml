@@ -3,6 +3,7 @@ services:
     image: gitea
     command: ${GITEA_COMMAND:-web}
     restart: unless-stopped
+    ports: ["2222:22"]
     volumes:
       - gitea:/data
       - ./gitea:/etc/gitea

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 
 /**
  * Forwards a task's published ports to a server that listens only on the task's address in an overlay network. With
- * Docker Compose they lead there anyway, but a task gets them on its gateway bridge and ingress interfaces.
+ * Docker Compose they lead there anyway, but a task gets them on its interface in the gateway bridge.
  *
  * <p>A rule stays when its listener closes, so that one which opens again is reached at once. Not thread-safe.
  */
@@ -43,18 +43,15 @@ final class ListenerForwarding {
                 wanted.putIfAbsent(new Port(socket.udp(), socket.port()), Subnet.text(address));
             }
         }
-        String links = live.endpoints().stream()
-                .filter(this::receivesPublishedPorts)
-                .map(endpoint -> "\"" + endpoint.getLink() + "\"")
-                .collect(Collectors.joining(", "));
-        if (wanted.isEmpty() || links.isEmpty()) {
+        String link = live.gatewayBridgeEndpoint().map(SandboxEndpoint::getLink).orElse("");
+        if (wanted.isEmpty() || link.isEmpty()) {
             return;
         }
         if (!wanted.equals(forwarded)
                 || (rulesChanged
                         && NftablesCounts.rules(live.requireNamespace(), LinuxSockets.AF_INET, TABLE)
                                 < wanted.size())) {
-            Nftables.run(live.requireNamespace(), table(links, wanted));
+            Nftables.run(live.requireNamespace(), table(link, wanted));
             forwarded = wanted;
         }
     }
@@ -63,18 +60,13 @@ final class ListenerForwarding {
         return live.endpoints().stream()
                 .anyMatch(endpoint -> endpoint.getSettings().getIpAddress().equals(address)
                         && store.isOverlay(endpoint.getNetworkId())
-                        && !receivesPublishedPorts(endpoint));
+                        && !store.isIngress(endpoint.getNetworkId()));
     }
 
-    private boolean receivesPublishedPorts(SandboxEndpoint endpoint) {
-        return endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE)
-                || store.isIngress(endpoint.getNetworkId());
-    }
-
-    private static String table(String links, Map<Port, String> targets) {
+    private static String table(String link, Map<Port, String> targets) {
         StringBuilder rules = new StringBuilder();
-        targets.forEach((port, address) -> rules.append("  iifname { %s } %s dport %s dnat to %s\n"
-                .formatted(links, port.udp() ? "udp" : "tcp", port.number(), address)));
+        targets.forEach((port, address) -> rules.append("  iifname \"%s\" %s dport %s dnat to %s\n"
+                .formatted(link, port.udp() ? "udp" : "tcp", port.number(), address)));
         return Nftables.deletion("ip " + TABLE) + """
                 table ip %s {
                  chain prerouting {

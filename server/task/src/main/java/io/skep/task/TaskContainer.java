@@ -5,6 +5,7 @@ import io.avaje.json.JsonException;
 import io.avaje.json.mapper.JsonMapper;
 import io.skep.common.CdiNames;
 import io.skep.common.EngineException;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
@@ -347,6 +348,10 @@ record TaskContainer(String name, CreateContainer create) {
         boolean inboundOnly =
                 task.getNetworksCount() > 1 && (bound || task.getSpec().getProxyPort() != 0);
         return endpointSettings(attachment).toBuilder()
+                .setUnlisted(task.getNetworksCount() > 1
+                        && !task.getServiceAnnotations()
+                                .getLabelsOrDefault(SkepLabel.NEAR.key(), "")
+                                .isBlank())
                 .setInboundOnly(inboundOnly)
                 .setProxyOnly(inboundOnly && !bound && task.getEndpoint().getPortsCount() == 0)
                 .build();

@@ -191,7 +191,11 @@ public final class ContainerJson {
 
     private static Map<String, @Nullable Object> networks(ContainerRecord record) {
         Map<String, @Nullable Object> networks = new TreeMap<>();
-        record.getEndpointsMap().forEach((name, endpoint) -> networks.put(name, RecordJson.fields(endpoint)));
+        record.getEndpointsMap().forEach((name, endpoint) -> {
+            if (!endpoint.getUnlisted()) {
+                networks.put(name, RecordJson.fields(endpoint));
+            }
+        });
         if (networks.isEmpty()) {
             String mode = record.getHostConfig().getNetworkMode();
             if (mode.equals("host") || mode.equals("none")) {

@@ -83,6 +83,10 @@ class PublishedAppsTest {
 
         Await.untilContains(() -> gitea("/"), "First forge");
         assertThat(swarm.runningTasks(manager, "forge_gitea")).containsExactly("forge_gitea.1 " + manager.name());
+        assertThat(manager.docker("ps", "-f", "name=forge_gitea", "--format", "{{.Networks}}")
+                        .expect())
+                .as("the networks from which Traefik picks one")
+                .isEqualTo("forge_default");
         Await.untilEquals("the runs of the setup", LabSwarm.SOON, "1", () -> sql("SELECT count(*) FROM runs"));
         exec("gitea", "/entrypoint.sh admin user create --username anna --email anna@example.com --random-password")
                 .expect();

@@ -32,6 +32,8 @@ import picocli.CommandLine.Parameters;
         footer = {"skep stack follow shop https://git.example.org/home/shop.git --token-file token"},
         mixinStandardHelpOptions = true)
 final class StackFollowCommand implements Callable<Integer> {
+    private static final int COMPOSE_FILES_LEVEL = 6;
+
     private final CommandContext terminal;
 
     @Mixin
@@ -58,6 +60,14 @@ final class StackFollowCommand implements Callable<Integer> {
             paramLabel = "PATH",
             description = "Directory or Compose file in the repository (default: its root)")
     private String path = "";
+
+    @Option(
+            names = "--compose-file",
+            paramLabel = "FILE",
+            split = ",",
+            description = "Compose file, relative to --path; later ones override earlier ones"
+                    + " (default: COMPOSE_FILE, or compose.yaml or docker-compose.yml, with its override file)")
+    private List<String> composeFiles = new ArrayList<>();
 
     @Option(
             names = "--interval",
@@ -125,6 +135,11 @@ final class StackFollowCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Map<String, Object> settings = settings();
         FollowedStackClient stack = new FollowedStackClient(daemon.api(), name);
+        // An older manager would ignore the field, and deploy the default files.
+        if (!composeFiles.isEmpty() && stack.api().get("/skep/features").number("Level") < COMPOSE_FILES_LEVEL) {
+            throw new IOException("--compose-file needs feature level " + COMPOSE_FILES_LEVEL
+                    + " on all managers; upgrade Skep there");
+        }
         long known = stack.lastFinished();
         if (stack.api()
                 .send(ApiRequest.of("PUT", stack.path()).withJson(settings))
@@ -144,6 +159,7 @@ final class StackFollowCommand implements Callable<Integer> {
                 Map.entry("URL", url),
                 Map.entry("Branch", branch),
                 Map.entry("Path", path),
+                Map.entry("ComposeFiles", composeFiles),
                 Map.entry("IntervalSeconds", seconds(interval)),
                 Map.entry("TimeoutSeconds", seconds(timeout)),
                 Map.entry("NoSafe", noSafe),

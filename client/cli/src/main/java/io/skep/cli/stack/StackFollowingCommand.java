@@ -112,6 +112,7 @@ final class StackFollowingCommand implements Callable<Integer> {
         addField(rows, "Repository", stack.text("URL"));
         addField(rows, "Branch", stack.text("Branch"));
         addField(rows, "Path", stack.text("Path"));
+        addField(rows, "Files", String.join(", ", stack.strings("ComposeFiles")));
         addField(rows, "Runs as", stack.text("Owner"));
         addField(rows, "Credentials", String.join(", ", stack.strings("Credentials")));
         addField(rows, "Webhook", webhook);

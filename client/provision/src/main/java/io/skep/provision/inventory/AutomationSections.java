@@ -76,7 +76,7 @@ public record AutomationSections(
                 .text("username", "Username")
                 .lineFile("password-file", "Password")
                 .text("from", "From")
-                .value("to", "To", AutomationSections::recipients)
+                .value("to", "To", value -> texts(value, "a recipient"))
                 .file("ca-cert-file", "CACert")
                 .seconds("delay", "DelaySeconds")
                 .checked("type");
@@ -100,6 +100,7 @@ public record AutomationSections(
                 .value("url", "URL", AutomationSections::url)
                 .text("branch", "Branch")
                 .text("path", "Path")
+                .value("compose-files", "ComposeFiles", value -> texts(value, "a Compose file"))
                 .seconds("interval", "IntervalSeconds")
                 .seconds("timeout", "TimeoutSeconds")
                 .value("safe", "NoSafe", value -> !flag(value, "safe"))
@@ -133,12 +134,12 @@ public record AutomationSections(
         return url;
     }
 
-    private static List<String> recipients(YamlValue value) throws YamlException {
-        List<String> recipients = new ArrayList<>();
+    private static List<String> texts(YamlValue value, String what) throws YamlException {
+        List<String> texts = new ArrayList<>();
         for (YamlValue item : value instanceof YamlValue.Sequence list ? list.items() : List.of(value)) {
-            recipients.add(item.asText("a recipient"));
+            texts.add(item.asText(what));
         }
-        return recipients;
+        return texts;
     }
 
     private static boolean flag(YamlValue value, String key) throws YamlException {

@@ -13,6 +13,8 @@ final class FollowValidation {
     private static final int INTERVAL_SECONDS_MIN = 5;
     private static final int INTERVAL_SECONDS_MAX = 86_400;
     private static final int TIMEOUT_SECONDS_MAX = 3600;
+    private static final int FILES_MAX = 100;
+    private static final Pattern FILE = Pattern.compile("(?!/)[^\\p{C}\\\\]+");
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,60}");
     private static final Pattern NOT_IN_BRANCH = Pattern.compile("[\\p{C}\\s~^:?*\\[\\\\]|\\.\\.|@\\{|//|^[-/.]|[/.]$");
     private static final Pattern NOT_IN_PATH = Pattern.compile("\\p{C}|\\\\|^/|(^|/)\\.\\.(/|$)");
@@ -31,6 +33,13 @@ final class FollowValidation {
         require(
                 path.length() <= TEXT_LENGTH_MAX && !NOT_IN_PATH.matcher(path).find(),
                 "invalid path \"" + path + "\": expected a relative path inside the repository, such as stacks/shop");
+        require(settings.getComposeFilesCount() <= FILES_MAX, "the Compose files exceed the limit of " + FILES_MAX);
+        for (String file : settings.getComposeFilesList()) {
+            // It may lead to a parent directory. The deployment checks that it stays in the repository.
+            require(
+                    file.length() <= TEXT_LENGTH_MAX && FILE.matcher(file).matches(),
+                    "invalid Compose file \"" + file + "\": expected a relative path, such as compose.prod.yaml");
+        }
         int interval = settings.getIntervalSeconds();
         require(
                 interval == 0 || (interval >= INTERVAL_SECONDS_MIN && interval <= INTERVAL_SECONDS_MAX),

@@ -72,6 +72,8 @@ class FollowTransitionsTest {
     void rejectsInvalidSettings() {
         Map<String, Consumer<FollowSettings.Builder>> cases = Map.of(
                 "invalid path", settings -> settings.setPath("a/../../b"),
+                "invalid Compose file",
+                        settings -> settings.addComposeFiles("../a.yaml").addComposeFiles("/b.yaml"),
                 "invalid interval", settings -> settings.setIntervalSeconds(1),
                 "invalid branch", settings -> settings.getSourceBuilder().setBranch("release/*"),
                 "one line", settings -> settings.getSourceBuilder().setToken("a\nb"),

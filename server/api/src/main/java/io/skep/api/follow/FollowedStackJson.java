@@ -33,6 +33,7 @@ final class FollowedStackJson {
                         .setSshKey(in.text("SSHKey"))
                         .setSshKnownHosts(in.text("SSHKnownHosts")))
                 .setPath(in.text("Path"))
+                .addAllComposeFiles(in.texts("ComposeFiles"))
                 .setIntervalSeconds(in.number32("IntervalSeconds"))
                 .setTimeoutSeconds(in.number32("TimeoutSeconds"))
                 .setNoSafe(in.flag("NoSafe"))
@@ -50,6 +51,7 @@ final class FollowedStackJson {
         out.text("URL", settings.getSource().getUrl());
         out.text("Branch", settings.getSource().getBranch());
         out.text("Path", settings.getPath());
+        out.texts("ComposeFiles", settings.getComposeFilesList());
         out.number("IntervalSeconds", settings.getIntervalSeconds());
         out.number("TimeoutSeconds", settings.getTimeoutSeconds());
         out.flag("NoSafe", settings.getNoSafe());

@@ -2,6 +2,7 @@ package io.skep.control.command;
 
 import io.skep.common.label.LabelAccess;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.image.ImageUpdatePolicy;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -19,6 +20,7 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CAConfig;
 import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.HostOptions;
@@ -31,11 +33,13 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateBalance;
+import io.skep.wire.UpdateNotifications;
 import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeSettings;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -153,7 +157,7 @@ public final class FeatureGate {
                         : new Feature("a floating address", FeatureLevel.APPLICATIONS);
             case UPDATE_PROXY -> command.getUpdateProxy().getEnabled() ? PROXY : null;
             case UPDATE_PROXY_CERTIFICATES, UPDATE_DASHBOARD_LOGINS -> PROXY;
-            case UPDATE_NOTIFICATIONS -> new Feature("a notification channel", FeatureLevel.APPLICATIONS);
+            case UPDATE_NOTIFICATIONS -> of(command.getUpdateNotifications());
             case CHANGE_STACK_UPDATE -> of(command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
             case UPDATE_FOLLOWED_STACKS -> new Feature("deployment from git", FeatureLevel.APPLICATIONS);
@@ -230,6 +234,15 @@ public final class FeatureGate {
                 : new Feature("a safe update", FeatureLevel.APPLICATIONS);
     }
 
+    private static Feature of(UpdateNotifications change) {
+        ChannelSettings.Type type = change.getPut().getType();
+        return switch (type) {
+            case NTFY, WEBHOOK, SMTP, HEARTBEAT -> new Feature("a notification channel", FeatureLevel.APPLICATIONS);
+            case DISCORD, SLACK, TELEGRAM, GOTIFY, UNRECOGNIZED ->
+                new Feature("the channel type " + type.name().toLowerCase(Locale.ROOT), FeatureLevel.OBSERVED_APPS);
+        };
+    }
+
     private static Feature of(RotateData change) {
         return change.getRestore()
                 ? new Feature("restoring a version of a secret or config", FeatureLevel.APPLICATIONS)
@@ -267,9 +280,17 @@ public final class FeatureGate {
                 .filter(gated)
                 .sorted()
                 .filter(label -> hasEffect(label, spec, options))
-                .map(label -> label == SkepLabel.SCHEDULE && JobSchedule.hasExtendedSyntax(spec)
-                        ? new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS)
-                        : of(label)));
+                .map(label -> of(label, spec)));
+    }
+
+    private static Feature of(SkepLabel label, ServiceSpec spec) {
+        if (label == SkepLabel.SCHEDULE && JobSchedule.hasExtendedSyntax(spec)) {
+            return new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS);
+        }
+        if (label == SkepLabel.UPDATE && ImageUpdatePolicy.hasExtendedTag(spec)) {
+            return new Feature("patch or minor on a tag of this form", FeatureLevel.OBSERVED_APPS);
+        }
+        return of(label);
     }
 
     /** Some values ask for nothing that an older release lacks. */

@@ -13,6 +13,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.ChannelSettings;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.GlobalJob;
@@ -166,6 +167,43 @@ class FeatureGateTest {
         assertThat(commands.values())
                 .extracting(command -> FeatureGate.admit(leader.state(), () -> leader.members, command.build()))
                 .containsOnly(5);
+    }
+
+    @Test
+    void chatChannelsAndNewFormsOfVersionTagsNeedLevelSix() {
+        upgrade("elm", 5);
+        upgrade("ash", 6);
+        List<Command> newer = List.of(channel(ChannelSettings.Type.DISCORD), following("version-1.2.3", "minor"));
+        for (Command command : newer) {
+            assertThatThrownBy(() -> FeatureGate.admit(leader.state(), () -> leader.members, command))
+                    .hasMessageContaining(" needs feature level 6 on all managers; upgrade Skep on elm");
+        }
+        assertThat(List.of(
+                        channel(ChannelSettings.Type.WEBHOOK),
+                        following("1.2.3-ls45", "minor"),
+                        following("version-1.2.3", "digest")))
+                .extracting(command -> FeatureGate.admit(leader.state(), () -> leader.members, command))
+                .containsOnly(5);
+
+        upgrade("elm", 6);
+        assertThat(newer)
+                .extracting(command -> FeatureGate.admit(leader.state(), () -> leader.members, command))
+                .containsOnly(6);
+    }
+
+    private static Command channel(ChannelSettings.Type type) {
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateNotificationsBuilder().getPutBuilder().setType(type);
+        return command.build();
+    }
+
+    private static Command following(String tag, String policy) {
+        ServiceSpec.Builder spec = ControlFixtures.spec("web", 1);
+        spec.getAnnotationsBuilder().putLabels(SkepLabel.UPDATE.key(), policy);
+        spec.getTaskBuilder().getContainerBuilder().setImage("app:" + tag);
+        return Command.newBuilder()
+                .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec))
+                .build();
     }
 
     @Test

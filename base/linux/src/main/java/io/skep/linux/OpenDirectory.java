@@ -22,6 +22,7 @@ public final class OpenDirectory implements Closeable {
     private static final int O_NOATIME = 0x40000;
     private static final int O_CLOEXEC = 0x80000;
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
+    private static final int AT_REMOVEDIR = 0x200;
 
     /** RESOLVE_NO_XDEV, RESOLVE_NO_SYMLINKS and RESOLVE_BENEATH. */
     private static final long RESOLVE_CONFINED = 0x01 | 0x04 | 0x08;
@@ -210,6 +211,13 @@ public final class OpenDirectory implements Closeable {
     public void unlink(String name) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
             call.check(call.call(UNLINKAT, descriptor, call.pointer(name), 0), "unlink");
+        }
+    }
+
+    /** Deletes an empty directory. */
+    public void removeDirectory(String name) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            call.check(call.call(UNLINKAT, descriptor, call.pointer(name), AT_REMOVEDIR), "rmdir");
         }
     }
 

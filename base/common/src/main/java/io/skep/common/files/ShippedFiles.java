@@ -16,6 +16,12 @@ import java.util.stream.Stream;
  * and a rollback restores it.
  */
 public final class ShippedFiles {
+    /** The labels whose value is the digest of a tree. */
+    public static final List<SkepLabel> TREE_LABELS =
+            List.of(SkepLabel.FILES_SEED, SkepLabel.FILES, SkepLabel.FILES_UNTRACKED, SkepLabel.FILES_REMOVED);
+
+    /** The mode of the paths to remove in the tree of {@link SkepLabel#FILES_REMOVED}; the rest are their parents. */
+    public static final int REMOVED_MODE = 0;
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
@@ -53,7 +59,8 @@ public final class ShippedFiles {
     /** Returns the trees that a mount's volume labels name, the seed first. */
     public static List<String> trees(Map<String, String> labels) {
         return labels.containsKey(SkepLabel.FILES.key())
-                ? Stream.of(labels.get(SkepLabel.FILES_SEED.key()), labels.get(SkepLabel.FILES.key()))
+                ? TREE_LABELS.stream()
+                        .map(label -> labels.get(label.key()))
                         .filter(Objects::nonNull)
                         .toList()
                 : List.of();

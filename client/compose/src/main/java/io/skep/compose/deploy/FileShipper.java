@@ -7,19 +7,18 @@ import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import io.skep.common.ShellWords;
 import io.skep.common.files.FileTree;
+import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
+import io.skep.compose.deploy.ShipmentReader.UnreadableException;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.file.Diagnostics;
-import io.skep.compose.ship.GitFiles;
 import io.skep.compose.ship.LocalTree;
+import io.skep.compose.ship.StandInFiles;
+import io.skep.compose.ship.UntrackedFiles;
 import io.skep.compose.spec.Shipment;
 import io.skep.compose.spec.StackModel;
-import io.skep.http.ApiRequest;
-import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,26 +27,27 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the files that a stack ships, and puts their digests into its mounts. It changes nothing in the cluster.
- *
- * <p>The version of a writable directory is only what git tracks. The rest is data: it fills a new volume once, and
- * neither its changes nor its absence from a fresh clone may restart a service.
- */
+/** Reads the files that a stack ships, and puts their digests into its mounts. It changes nothing in the cluster. */
 final class FileShipper {
-    private static final int DIFFERENCES_SHOWN_MAX = 5;
-    private static final Duration INDEX_TIMEOUT = Duration.ofMinutes(3);
+    private static final int NAMES_SHOWN_MAX = 5;
 
-    /** A shipment that has been read, with the labels of its mounts. */
-    private record Packed(Shipment shipment, LocalTree tree, Map<String, String> labels) {}
+    /** A shipment that has been read. */
+    private record Packed(Shipment shipment, WritableVersion.Planned version) {
+        LocalTree tree() {
+            return version.tree();
+        }
+
+        Map<String, String> labels() {
+            return version.labels();
+        }
+    }
 
     private final StackApi api;
-    private final String query;
     private final StackModel stack;
     private final ShippingOptions options;
     private final Diagnostics diagnostics;
@@ -56,7 +56,6 @@ final class FileShipper {
 
     FileShipper(StackApi api, StackModel stack, ShippingOptions options, Diagnostics diagnostics) {
         this.api = api;
-        this.query = "?stack=" + ApiRequest.encode(stack.name());
         this.stack = stack;
         this.options = options;
         this.diagnostics = diagnostics;
@@ -64,20 +63,36 @@ final class FileShipper {
 
     /** Reads the shipments that have not been read yet. */
     void read(Collection<DeployedService> deployed) throws IOException {
-        Map<String, Map<String, String>> labels = new HashMap<>();
-        deployed.stream()
+        Set<String> deployedTrees = deployed.stream()
                 .flatMap(service -> service.spec().list(TASK, CONTAINER, "Mounts").stream())
-                .forEach(mount -> labels.putIfAbsent(mount.text("Source"), mount.texts("VolumeOptions", "Labels")));
-        for (Shipment shipment : stack.shipments()) {
-            if (packed.containsKey(shipment.key())) {
-                continue;
-            }
+                .flatMap(mount -> ShippedFiles.trees(mount.texts("VolumeOptions", "Labels")).stream())
+                .collect(Collectors.toSet());
+        List<Shipment> unread = stack.shipments().stream()
+                .filter(shipment -> !packed.containsKey(shipment.key()))
+                .toList();
+        boolean upgraded = unread.stream().anyMatch(shipment -> shipment.kind() == Shipment.Kind.WRITABLE)
+                && api.get("/skep/features").number("Level") >= SkepLabel.FILES_REVISION.level();
+        for (Shipment shipment : unread) {
+            ShipmentReader reader = new ShipmentReader(shipment, options);
             try {
-                packed.put(
-                        shipment.key(),
-                        shipment.kind() == Shipment.Kind.WRITABLE
-                                ? writable(shipment, labels.getOrDefault(shipment.volume(), Map.of()))
-                                : whole(shipment));
+                WritableVersion.Planned version = shipment.kind() == Shipment.Kind.WRITABLE
+                        ? new WritableVersion(
+                                        api,
+                                        stack.name(),
+                                        reader,
+                                        new DeployedFiles(api, stack.name(), shipment.volume(), deployed),
+                                        diagnostics)
+                                .plan(upgraded)
+                        : whole(reader);
+                packed.put(shipment.key(), new Packed(shipment, version));
+                version.trees()
+                        .forEach(tree ->
+                                uploads.putIfAbsent(tree.digest(), new FileUploads.Upload(shipment.path(), tree)));
+                noteNewFiles(
+                        reader,
+                        version.trees().stream()
+                                .filter(tree -> !deployedTrees.contains(tree.digest()))
+                                .toList());
             } catch (UnreadableException e) {
                 diagnostics.error(
                         shipment.origin(),
@@ -124,123 +139,44 @@ final class FileShipper {
                 : "";
     }
 
-    private Packed whole(Shipment shipment) throws UnreadableException {
-        LocalTree tree = read(shipment, _ -> true, shipment.mountPoints());
-        if (!Files.exists(Path.of(shipment.location()))) {
+    private static WritableVersion.Planned whole(ShipmentReader reader) throws UnreadableException {
+        LocalTree tree = reader.read(_ -> true);
+        return new WritableVersion.Planned(
+                tree, List.of(tree), Map.of(SkepLabel.FILES.key(), tree.digest()), List.of(), Set.of());
+    }
+
+    /** Names what a container will not get as the user may expect it. */
+    private void noteNewFiles(ShipmentReader reader, List<LocalTree> trees) throws IOException {
+        Shipment shipment = reader.shipment();
+        if (!trees.isEmpty() && shipment.kind() != Shipment.Kind.WRITABLE && !Files.exists(reader.location())) {
             diagnostics.note(shipment.origin(), shipment.path() + " does not exist, and becomes an empty directory");
         }
-        return new Packed(shipment, tree, Map.of(SkepLabel.FILES.key(), upload(shipment, tree)));
-    }
-
-    private Packed writable(Shipment shipment, Map<String, String> deployed) throws IOException {
-        Set<String> tracked;
-        try {
-            tracked = options.allTracked()
-                    ? GitFiles.all(Path.of(shipment.location()))
-                    : GitFiles.tracked(Path.of(shipment.location()));
-        } catch (IOException e) {
-            throw new UnreadableException(String.valueOf(e.getMessage()), e);
-        }
-        LocalTree tree = read(
-                shipment, path -> path.isEmpty() ? !tracked.isEmpty() : tracked.contains(path), shipment.mountPoints());
-        Map<String, String> labels = new HashMap<>(deployed);
-        labels.keySet().retainAll(Set.of(SkepLabel.FILES_SEED.key(), SkepLabel.FILES_OVERWRITE.key()));
-        labels.put(SkepLabel.FILES.key(), upload(shipment, tree));
-        if (!shipment.overwrite().isEmpty()) {
-            LocalTree seed = read(shipment, path -> isOverwritten(shipment, path), shipment.mountPoints());
-            // The counter is lost when the services are removed but the volume remains, so the current time is its
-            // minimum.
-            long counter = Long.parseLong(labels.getOrDefault(SkepLabel.FILES_OVERWRITE.key(), "0")) + 1;
-            labels.put(SkepLabel.FILES_SEED.key(), upload(shipment, seed));
-            labels.put(
-                    SkepLabel.FILES_OVERWRITE.key(),
-                    String.valueOf(Math.max(counter, options.clock().instant().getEpochSecond())));
-        } else if (!hasData(shipment, tracked) && !labels.containsKey(SkepLabel.FILES_OVERWRITE.key())) {
-            LocalTree seed = read(shipment, _ -> true, shipment.mountPoints());
-            if (!seed.digest().equals(tree.digest())) {
-                labels.put(SkepLabel.FILES_SEED.key(), upload(shipment, seed));
+        Set<String> seen = new HashSet<>();
+        List<String> encrypted = new ArrayList<>();
+        List<String> pointers = new ArrayList<>();
+        for (LocalTree tree : trees) {
+            for (FileTree.Entry entry : tree.entries()) {
+                if (entry.size() > 0 && seen.add(entry.path())) {
+                    byte[] head = tree.head(entry, StandInFiles.headBytes(entry.size()));
+                    if (StandInFiles.isLfsPointer(head)) {
+                        pointers.add(entry.path());
+                    } else if (StandInFiles.isEncrypted(head)) {
+                        encrypted.add(entry.path());
+                    }
+                }
             }
         }
-        return new Packed(shipment, tree, labels);
-    }
-
-    private static boolean isOverwritten(Shipment shipment, String path) {
-        return path.isEmpty()
-                || shipment.overwrite().stream()
-                        .anyMatch(named -> named.isEmpty()
-                                || (path + "/").startsWith(named + "/")
-                                || named.startsWith(path + "/"));
-    }
-
-    /** Returns whether the volume exists, and reports the files that will still differ after this deployment. */
-    private boolean hasData(Shipment shipment, Set<String> tracked) throws IOException {
-        String path = "/skep/volumes/" + ApiRequest.encode(shipment.volume()) + "/files/compare" + query;
-        try {
-            if (!api.upload(path, read(shipment, _ -> false, Set.of()).index()).flag("Exists")) {
-                return false;
-            }
-            LocalTree all = read(shipment, each -> !shipment.mountPoints().contains(each), Set.of());
-            if (!all.isEmpty()) {
-                noteDifferences(shipment, api.upload(path, all.index()), tracked, all);
-            }
-        } catch (ApiStatusException | UnreadableException e) {
-            diagnostics.note(
-                    shipment.origin(),
-                    shipment.path() + " is not compared with volume " + shipment.volume() + ": " + e.getMessage());
+        if (!encrypted.isEmpty()) {
+            diagnostics.note(shipment.origin(), StandInFiles.encryptedNote(names(reader, encrypted)));
         }
-        return true;
-    }
-
-    private void noteDifferences(Shipment shipment, JsonView comparison, Set<String> tracked, LocalTree project) {
-        // An empty file, such as acme.json, only gives the application a place to write to.
-        Set<String> placeholders = project.entries().stream()
-                .filter(entry -> entry.kind() == FileTree.Kind.FILE && entry.size() == 0)
-                .map(FileTree.Entry::path)
-                .collect(Collectors.toSet());
-        List<JsonView> listed = comparison.list("Differences");
-        List<String> left = listed.stream()
-                .filter(file -> !file.flag("Updatable") || !tracked.contains(file.text("Path")))
-                .filter(file -> !placeholders.contains(file.text("Path")))
-                .map(file -> names(shipment).apply(file.text("Path")))
-                .toList();
-        if (left.isEmpty()) {
-            return;
-        }
-        boolean more = left.size() > DIFFERENCES_SHOWN_MAX || comparison.number("Count") > listed.size();
-        diagnostics.note(
-                shipment.origin(),
-                "volume " + shipment.volume() + " differs from the project in "
-                        + String.join(", ", left.subList(0, Math.min(left.size(), DIFFERENCES_SHOWN_MAX)))
-                        + (more ? " and more" : "")
-                        + "; deploy updates only the files that git tracks and the application has not changed."
-                        + " To apply the project's version, run: skep stack deploy " + stack.name() + " --overwrite "
-                        + ShellWords.quote(left.size() == 1 && !more ? left.getFirst() : shipment.path()));
-    }
-
-    private LocalTree read(Shipment shipment, Predicate<String> included, Set<String> mountPoints)
-            throws UnreadableException {
-        try {
-            return LocalTree.read(
-                    Path.of(shipment.location()),
-                    included,
-                    mountPoints,
-                    options.bytesMax(),
-                    new ByteProgress(
-                            options.clock(),
-                            done -> options.progress().accept("Reading " + shipment.path() + ": " + done)));
-        } catch (LocalTree.TooLargeException e) {
-            throw new UnreadableException(
-                    "it exceeds the limit of " + ByteSizes.format(options.bytesMax())
-                            + ", and every manager would store it; to allow more, add --max-ship-size SIZE",
-                    e);
-        } catch (IOException e) {
-            throw new UnreadableException(String.valueOf(e.getMessage()), e);
+        if (!pointers.isEmpty()) {
+            diagnostics.note(shipment.origin(), StandInFiles.pointerNote(names(reader, pointers)));
         }
     }
 
-    private String upload(Shipment shipment, LocalTree tree) {
-        uploads.putIfAbsent(tree.digest(), new FileUploads.Upload(shipment.path(), tree));
-        return tree.digest();
+    private static String names(ShipmentReader reader, List<String> paths) {
+        return paths.stream().limit(NAMES_SHOWN_MAX).map(reader.names()).collect(Collectors.joining(", "))
+                + (paths.size() > NAMES_SHOWN_MAX ? " and " + (paths.size() - NAMES_SHOWN_MAX) + " more" : "");
     }
 
     FileUploads uploads() {
@@ -316,6 +252,9 @@ final class FileShipper {
             } else if (!old.equals(files.tree().digest())) {
                 fields.addAll(changes(files, old));
             }
+            if (old != null) {
+                fields.addAll(files.version().changes());
+            }
         }
         return fields;
     }
@@ -338,34 +277,28 @@ final class FileShipper {
     }
 
     private List<Field> changes(Packed files, String deployedTree) throws IOException {
-        byte[] index;
-        try {
-            index = api.download(
-                    ApiRequest.get("/skep/files/trees/" + deployedTree + query).withTimeout(INDEX_TIMEOUT));
-        } catch (ApiStatusException e) {
+        byte[] index = DeployedFiles.index(api, stack.name(), deployedTree);
+        if (index == null) {
             return List.of(new Field(files.shipment().path(), "", "new version"));
         }
+        UnaryOperator<String> names = names(files.shipment());
+        Set<String> removed = files.version().removed().stream()
+                .flatMap(path -> Stream.concat(Stream.of(path), UntrackedFiles.parents(path).stream()))
+                .map(names)
+                .collect(Collectors.toSet());
         boolean writable = files.shipment().kind() == Shipment.Kind.WRITABLE;
-        return TreeChanges.between(index, files.tree().entries(), names(files.shipment())).stream()
-                .map(field -> writable && field.after().isEmpty()
+        return TreeChanges.between(index, files.tree().entries(), names).stream()
+                .map(field -> writable && field.after().isEmpty() && !removed.contains(field.path())
                         ? new Field(field.path(), "no longer shipped, but stays in the volume", "")
                         : field)
                 .toList();
     }
 
-    private static UnaryOperator<String> names(Shipment shipment) {
-        boolean file = Files.isRegularFile(Path.of(shipment.location()));
-        return path -> file || path.isEmpty() ? shipment.path() : shipment.path() + "/" + path;
+    private UnaryOperator<String> names(Shipment shipment) {
+        return new ShipmentReader(shipment, options).names();
     }
 
     private @Nullable Packed packed(JsonView mount) {
         return packed.get(mount.text("VolumeOptions", "Labels", SkepLabel.FILES.key()));
-    }
-
-    /** The project's files cannot be shipped. Other exceptions are failures of the API. */
-    private static final class UnreadableException extends IOException {
-        UnreadableException(String message, IOException cause) {
-            super(message, cause);
-        }
     }
 }

@@ -20,11 +20,11 @@ final class TreeChanges {
     private final List<Field> fields = new ArrayList<>();
     private int count;
 
-    private TreeChanges(UnaryOperator<String> names) {
+    /** @param names maps a path in the tree to its path in the project */
+    TreeChanges(UnaryOperator<String> names) {
         this.names = names;
     }
 
-    /** @param names maps a path in the tree to its path in the project */
     static List<Field> between(byte[] deployedIndex, List<Entry> wanted, UnaryOperator<String> names)
             throws IOException {
         TreeChanges changes = new TreeChanges(names);
@@ -44,13 +44,18 @@ final class TreeChanges {
         for (; old != null; old = deployed.next()) {
             changes.add(old.path(), old, null);
         }
-        if (changes.count > SHOWN_MAX) {
-            changes.fields.add(new Field(names.apply(""), "", (changes.count - SHOWN_MAX) + " more changes"));
-        }
-        return changes.fields;
+        return changes.fields();
     }
 
-    private void add(String path, @Nullable Entry before, @Nullable Entry after) {
+    List<Field> fields() {
+        List<Field> all = new ArrayList<>(fields);
+        if (count > SHOWN_MAX) {
+            all.add(new Field(names.apply(""), "", (count - SHOWN_MAX) + " more changes"));
+        }
+        return all;
+    }
+
+    void add(String path, @Nullable Entry before, @Nullable Entry after) {
         if ((before != null && before.equals(after)) || ++count > SHOWN_MAX) {
             return;
         }

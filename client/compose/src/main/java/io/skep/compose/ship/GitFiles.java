@@ -50,9 +50,19 @@ public final class GitFiles {
                 .collect(Collectors.toSet());
     }
 
+    /** Returns whether a path, which need not exist, is in a repository or in an export of one. */
+    public static boolean isCheckout(Path location) {
+        return isInRepository(location) || isBeside(location, ".gitignore");
+    }
+
     private static boolean isInRepository(Path directory) {
+        return isBeside(directory, ".git");
+    }
+
+    /** Returns whether a directory or one above it has an entry. */
+    private static boolean isBeside(Path directory, String name) {
         for (Path each = directory; each != null; each = each.getParent()) {
-            if (Files.exists(each.resolve(".git"))) {
+            if (Files.exists(each.resolve(name))) {
                 return true;
             }
         }

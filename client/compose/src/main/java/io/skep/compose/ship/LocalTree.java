@@ -72,6 +72,20 @@ public final class LocalTree {
         }
     }
 
+    /** Returns the tree of directories and empty files that are given in index order. */
+    public static LocalTree withoutContent(List<Entry> entries) throws IOException {
+        LocalTree tree = new LocalTree(Path.of(""), new ArrayList<>(entries));
+        tree.hash(_ -> {});
+        return tree;
+    }
+
+    /** Reads the beginning of one of {@link #entries}. Only a file has content. */
+    public byte[] head(Entry entry, int bytesMax) throws IOException {
+        try (InputStream in = open(entry)) {
+            return in.readNBytes(bytesMax);
+        }
+    }
+
     private void hash(LongConsumer progress) throws IOException {
         byte[] buffer = new byte[128 << 10];
         MessageDigest fileHash = sha256();

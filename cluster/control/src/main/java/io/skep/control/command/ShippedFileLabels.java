@@ -19,15 +19,17 @@ final class ShippedFileLabels {
             if (tree == null) {
                 continue;
             }
-            for (String key : List.of(SkepLabel.FILES.key(), SkepLabel.FILES_SEED.key())) {
-                String value = labels.getOrDefault(key, tree);
+            for (SkepLabel label : ShippedFiles.TREE_LABELS) {
+                String value = labels.getOrDefault(label.key(), tree);
                 if (!ShippedFiles.isDigest(value)) {
-                    throw InvalidLabel.of(key, value, "expected a digest that skep stack deploy has set");
+                    throw InvalidLabel.of(label.key(), value, "expected a digest that skep stack deploy has set");
                 }
             }
-            String counter = labels.getOrDefault(SkepLabel.FILES_OVERWRITE.key(), "0");
-            if (!counter.matches("[0-9]{1,18}")) {
-                throw InvalidLabel.of(SkepLabel.FILES_OVERWRITE.key(), counter, "expected a number");
+            for (SkepLabel label : List.of(SkepLabel.FILES_OVERWRITE, SkepLabel.FILES_REVISION)) {
+                String counter = labels.getOrDefault(label.key(), "0");
+                if (!counter.matches("[0-9]{1,18}")) {
+                    throw InvalidLabel.of(label.key(), counter, "expected a number");
+                }
             }
             if (!spec.getAnnotations().containsLabels("com.docker.stack.namespace")) {
                 throw InvalidLabel.of(

@@ -18,6 +18,7 @@ import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
@@ -94,11 +95,13 @@ final class VolumeComparisonEndpoints {
     private static Reply reply(boolean exists, VolumeDifferences differences) {
         return Reply.json(JsonOut.object(out -> {
             out.flag("Exists", exists);
+            out.flag("UpdatesUntracked", true);
             out.number("Count", differences.count());
             out.array("Differences", differences.listed(), (item, file) -> {
                 item.text("Path", file.path());
                 item.text("Reason", file.missing() ? "missing" : "changed");
                 item.flag("Updatable", file.updatable());
+                item.text("Shipped", file.shipped().name().toLowerCase(Locale.ROOT));
             });
         }));
     }

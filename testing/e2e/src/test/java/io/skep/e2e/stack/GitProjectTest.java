@@ -58,6 +58,7 @@ class GitProjectTest {
                 mkdir app conf data
                 printf '#!/bin/sh\\nexec sleep 3600\\n' >app/start; chmod 750 app/start; ln -s start app/run
                 echo 1 | tee app/version conf/ours conf/theirs >data/rows
+                echo moved >conf/old; echo 1 >data/app.ini
                 git init -q; git add app conf compose.yaml
                 install -m 600 /dev/null acme.json
                 """);
@@ -89,6 +90,18 @@ class GitProjectTest {
         manager.skep("stack", "rollback", "shop").expect();
         assertThat(contents()).isEqualTo("1 1 app 1 app app");
         stack("deploy", "--overwrite=conf/theirs").expect();
+        assertThat(contents()).isEqualTo("2 2 2 1 app app");
+
+        sh("git mv conf/old conf/new; git -c user.name=a -c user.email=a@b commit -qm 3; echo 2 >data/app.ini");
+        Shell.Result moved = stack("deploy");
+        moved.expect();
+        assertThat(moved.err()).doesNotContain("differs from the project", "pinned volume");
+        String listing = "echo $(ls /conf) $(cat /data/app.ini)";
+        assertThat(exec(listing)).isEqualTo("new ours theirs 2");
+        manager.skep("stack", "rollback", "shop").expect();
+        assertThat(exec(listing)).isEqualTo("old ours theirs 1");
+        stack("deploy").expect();
+        assertThat(exec(listing)).isEqualTo("new ours theirs 2");
         assertThat(contents()).isEqualTo("2 2 2 1 app app");
 
         // A clone has neither ./data nor acme.json.

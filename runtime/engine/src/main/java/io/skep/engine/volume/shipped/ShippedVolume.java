@@ -4,8 +4,11 @@ import io.skep.common.EngineException;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTreeReader;
 import io.skep.common.files.FileTreeSource;
+import io.skep.common.files.ShippedFiles;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.volume.shipped.AppliedVersion.Phase;
+import io.skep.engine.volume.shipped.ShippedVersion.Edits;
+import io.skep.engine.volume.shipped.TreeComparison.Difference;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.FileStatus;
 import io.skep.linux.OpenDirectory;
@@ -28,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShippedVolume {
     private static final String INDEX = "index-";
+    private static final String SEED_INDEX = "seed-index";
     private static final String STAGING = "staging-";
 
     /** Limits the retained downloads of versions that were never applied, such as those of failed deploys. */
@@ -69,8 +73,12 @@ public final class ShippedVolume {
         return data.resolveSibling("shipped");
     }
 
-    private static Path indexFile(Path data, String tree) {
+    static Path indexFile(Path data, String tree) {
         return stateDirectory(data).resolve(INDEX + tree);
+    }
+
+    static Path seedIndex(Path data) {
+        return stateDirectory(data).resolve(SEED_INDEX);
     }
 
     /** Gives another volume the indexes that belong to this data, so that files which were deleted do not return. */
@@ -79,7 +87,8 @@ public final class ShippedVolume {
             return;
         }
         Path state = Files.setAttribute(Files.createDirectories(stateDirectory(toData)), "unix:mode", 0700);
-        try (DirectoryStream<Path> indexes = Files.newDirectoryStream(stateDirectory(fromData), INDEX + "*")) {
+        try (DirectoryStream<Path> indexes =
+                Files.newDirectoryStream(stateDirectory(fromData), "{" + INDEX + "*," + SEED_INDEX + "}")) {
             for (Path index : indexes) {
                 Path copy = state.resolve(index.getFileName());
                 if (!Files.exists(copy)) {
@@ -87,12 +96,6 @@ public final class ShippedVolume {
                 }
             }
         }
-    }
-
-    /** Returns the index that was last applied to a volume, if this node has it. */
-    static @Nullable Path appliedIndex(Path data, @Nullable AppliedVersion applied) {
-        Path index = applied == null ? null : indexFile(data, applied.tree());
-        return index != null && Files.exists(index) ? index : null;
     }
 
     /**
@@ -114,9 +117,7 @@ public final class ShippedVolume {
             VersionView view = new VersionView(data, containerId);
             view.close();
             view.redirect(copy);
-        } else if (applied == null
-                || applied.phase() != Phase.COMPLETE
-                || !applied.tree().equals(version.tree())) {
+        } else if (applied == null || !applied.isComplete(version)) {
             boolean owned = hasPrivateFiles(index(version.tree()));
             ContainerUser owner = owned ? user : ROOT;
             if (earlier != null) {
@@ -169,20 +170,27 @@ public final class ShippedVolume {
         new VersionView(data, consumer.containerId()).close();
         try (VolumeFiles files = new VolumeFiles(data)) {
             AppliedVersion applied = AppliedVersion.read(files.root());
+            UndoLog undo = new UndoLog(files, state, version);
             if (isEmpty(data) && (applied == null || consumer.isolation() == Isolation.NONE)) {
+                undo.clear();
+                Files.deleteIfExists(seedIndex(data));
                 applied = beginFill(files, version, consumer.user(), applied, owner);
             } else if (applied == null) {
-                applied = new AppliedVersion(Phase.UPDATING, AppliedVersion.NO_TREE, 0, AppliedVersion.NO_OWNER);
+                applied = new AppliedVersion(
+                        Phase.UPDATING, AppliedVersion.NO_TREE, 0, AppliedVersion.NO_OWNER, Edits.NONE);
             }
             applied = giveToWriter(files, applied, consumer);
             long overwritten = Math.max(applied.overwrite(), lastOverwrite());
             boolean filling = applied.phase() == Phase.FILLING;
             boolean overwrite = !filling && version.seed() != null && version.overwrite() > overwritten;
-            if (applied.phase() == Phase.COMPLETE && applied.tree().equals(version.tree()) && !overwrite) {
-                restoreState(version.tree(), overwritten);
+            if (applied.isComplete(version) && !overwrite) {
+                restoreState(version, overwritten);
                 return;
             }
-            Updates updates = new Updates(files, version, applied, overwrite);
+            if (!filling && !overwrite) {
+                rememberSeed(version);
+            }
+            Updates updates = new Updates(files, version, applied, overwrite, undo);
             VolumeInstaller installer = new VolumeInstaller(files, data, newKeptDirectory);
             Isolation isolation = consumer.isolation();
             if (!filling
@@ -190,17 +198,19 @@ public final class ShippedVolume {
                 if (isolation == Isolation.CHANGED_FILES) {
                     applied.withPhase(Phase.UPDATING).write(files.root());
                 }
-                isolate(files, updates, consumer, installer);
+                isolate(files, updates, consumer, installer, undo);
                 return;
             }
             if (!filling) {
                 applied.withPhase(Phase.UPDATING).write(files.root());
             }
-            updates.run(consumer.user(), installer);
+            updates.run(consumer.user(), installer, filling ? installer : undo.recording(installer));
             installer.finish();
             overwritten = Math.max(overwritten, version.overwrite());
-            new AppliedVersion(Phase.COMPLETE, version.tree(), overwritten, applied.owner()).write(files.root());
-            restoreState(version.tree(), overwritten);
+            new AppliedVersion(Phase.COMPLETE, version.tree(), overwritten, applied.owner(), version.edits())
+                    .write(files.root());
+            restoreState(version, overwritten);
+            undo.prune();
             deleteState(STAGING, List.of());
             deleteState(INDEX, version.trees());
         }
@@ -217,43 +227,65 @@ public final class ShippedVolume {
             }
         }
         AppliedVersion filling = applied == null
-                ? new AppliedVersion(Phase.FILLING, AppliedVersion.NO_TREE, 0, owner)
+                ? new AppliedVersion(Phase.FILLING, AppliedVersion.NO_TREE, 0, owner, Edits.NONE)
                 : applied.withPhase(Phase.FILLING);
         filling.write(files.root());
         return filling;
     }
 
-    private void isolate(VolumeFiles files, Updates updates, Consumer consumer, VolumeInstaller installer)
+    private void isolate(VolumeFiles files, Updates updates, Consumer consumer, VolumeInstaller installer, UndoLog undo)
             throws IOException {
         try (ViewBuilder view = new ViewBuilder(new VersionView(data, consumer.containerId()), files)) {
-            updates.run(consumer.user(), (staging, name, difference) -> {
-                if (consumer.isolation() == Isolation.ALL_FILES || ViewBuilder.replacesFile(difference)) {
-                    view.install(staging, name, difference);
-                } else {
-                    installer.install(staging, name, difference);
-                }
-            });
+            if (consumer.isolation() == Isolation.ALL_FILES) {
+                updates.run(consumer.user(), view, view);
+            } else {
+                updates.run(
+                        consumer.user(),
+                        new SharedDirectories(view, installer),
+                        new SharedDirectories(view, undo.recording(installer)));
+            }
             installer.finish();
             view.finish();
         }
     }
 
-    /** The update to the seed, if that is due, and then to the version's tree. */
+    /** The installer of {@link Isolation#CHANGED_FILES}. Running tasks keep every file that they have. */
+    private record SharedDirectories(ViewBuilder view, TreeUpdate.Installer volume) implements TreeUpdate.Installer {
+        @Override
+        public void install(OpenDirectory staging, String name, Difference difference) throws IOException {
+            (ViewBuilder.replacesFile(difference) ? view : volume).install(staging, name, difference);
+        }
+
+        @Override
+        public void remove(String path, FileStatus status) throws IOException {
+            view.mask(path, status);
+        }
+    }
+
+    /** The steps to a version: the undo of later ones, the seed if that is due, the removals, and the other trees. */
     private final class Updates {
         private final VolumeFiles files;
         private final ShippedVersion version;
         private final AppliedVersion applied;
         private final boolean overwrite;
+        private final UndoLog undo;
 
-        Updates(VolumeFiles files, ShippedVersion version, AppliedVersion applied, boolean overwrite) {
+        Updates(VolumeFiles files, ShippedVersion version, AppliedVersion applied, boolean overwrite, UndoLog undo) {
             this.files = files;
             this.version = version;
             this.applied = applied;
             this.overwrite = overwrite;
+            this.undo = undo;
         }
 
-        void run(ContainerUser user, TreeUpdate.Installer installer) throws IOException {
+        /** @param undoable the installer for the changes that a rollback takes back */
+        void run(ContainerUser user, TreeUpdate.Installer installer, TreeUpdate.Installer undoable) throws IOException {
             boolean filling = applied.phase() == Phase.FILLING;
+            List<Path> indexes = new ArrayList<>();
+            for (String tree : version.updatedTrees()) {
+                indexes.add(index(tree));
+            }
+            undo.undoLater(indexes, installer);
             String seed = version.seed();
             if (seed != null && (filling || overwrite)) {
                 try {
@@ -267,11 +299,36 @@ public final class ShippedVolume {
                     }
                 }
             }
-            stage(version.tree(), filling ? null : appliedIndex(data, applied), false)
-                    .install(user, installer);
+            remove(undoable);
+            for (String tree : version.updatedTrees()) {
+                stage(tree, filling ? null : applied, false).install(user, undoable);
+            }
         }
 
-        private TreeUpdate stage(String tree, @Nullable Path previous, boolean all) throws IOException {
+        private void remove(TreeUpdate.Installer installer) throws IOException {
+            if (version.edits().removed().equals(AppliedVersion.NO_TREE)) {
+                return;
+            }
+            List<String> paths = new ArrayList<>();
+            try (InputStream in = Files.newInputStream(index(version.edits().removed()))) {
+                FileTreeReader reader = new FileTreeReader(in);
+                var _ = reader.next();
+                for (Entry entry = reader.next(); entry != null; entry = reader.next()) {
+                    if (entry.mode() == ShippedFiles.REMOVED_MODE) {
+                        paths.add(entry.path());
+                    }
+                }
+            }
+            for (String path : paths.reversed()) {
+                FileMark.checkInterrupted();
+                FileStatus status = files.status(path);
+                if (status != null && files.isUnchanged(path, status)) {
+                    installer.remove(path, status);
+                }
+            }
+        }
+
+        private TreeUpdate stage(String tree, @Nullable AppliedVersion previous, boolean all) throws IOException {
             TreeUpdate update = new TreeUpdate(files, index(tree), previous, staging(tree), all);
             if (stateFiles(STAGING).size() >= STAGED_VERSIONS_MAX) {
                 deleteState(STAGING, version.trees());
@@ -354,10 +411,21 @@ public final class ShippedVolume {
         return Files.exists(file) ? Long.parseLong(Files.readString(file)) : 0;
     }
 
+    /** Keeps the index of the first seed, which later versions need not name. */
+    private void rememberSeed(ShippedVersion version) throws IOException {
+        String seed = version.seed();
+        if (seed != null && !Files.exists(seedIndex(data)) && Files.exists(indexFile(data, seed))) {
+            Files.createLink(seedIndex(data), indexFile(data, seed));
+        }
+    }
+
     /** Recreates the files beside the data, which a move does not carry. A task does not need them to start. */
-    private void restoreState(String tree, long overwrite) throws IOException {
+    private void restoreState(ShippedVersion version, long overwrite) throws IOException {
+        rememberSeed(version);
         try {
-            var _ = index(tree);
+            for (String tree : version.updatedTrees()) {
+                var _ = index(tree);
+            }
         } catch (EngineException e) {
             return;
         }

@@ -1,17 +1,12 @@
 package io.skep.engine.volume.shipped;
 
-import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTree.Kind;
-import io.skep.common.files.FileTreeReader;
 import io.skep.linux.FileStatus;
 import io.skep.linux.LinuxException;
 import io.skep.linux.OpenDirectory;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the entries of an index, in their order, with the files of a volume. */
@@ -36,30 +31,34 @@ final class TreeComparison implements Closeable {
      * An entry and what the volume has at its path.
      *
      * @param mark of the volume's file
+     * @param inAppliedVersion whether the volume's present version could bring that file back
      */
     record Difference(
             Entry entry,
             State state,
             @Nullable FileStatus status,
-            @Nullable FileMark mark) {}
+            @Nullable FileMark mark,
+            boolean inAppliedVersion) {
+        static Difference absent(Entry entry, State state) {
+            return new Difference(entry, state, null, null, false);
+        }
+    }
 
     private final VolumeFiles files;
     private final boolean readsAll;
-    private final @Nullable InputStream previousIndex;
-    private @Nullable FileTreeReader previous;
-    private @Nullable Entry previousEntry;
+    private final EarlierIndexes earlier;
     private @Nullable String emptyDirectory;
 
     /**
      * Starts a comparison.
      *
-     * @param previous the index that was applied last, if this node has it
+     * @param applied the version that the volume has, or null to treat all absent files as new
      * @param readsAll whether to read a file even if its mark matches the entry
      */
-    TreeComparison(VolumeFiles files, @Nullable Path previous, boolean readsAll) throws IOException {
+    TreeComparison(VolumeFiles files, @Nullable AppliedVersion applied, boolean readsAll) {
         this.files = files;
         this.readsAll = readsAll;
-        this.previousIndex = previous == null ? null : Files.newInputStream(previous);
+        this.earlier = new EarlierIndexes(files.path(), applied);
     }
 
     /** Treats a directory as empty from now on, because a new one takes its place. */
@@ -72,10 +71,10 @@ final class TreeComparison implements Closeable {
     /** Compares an entry other than the root. */
     Difference compare(Entry entry) throws IOException {
         FileMark.checkInterrupted();
-        Entry before = previousAt(entry.path());
-        Difference absent = new Difference(entry, before == null ? State.NEW : State.DELETED, null, null);
+        Entry before = earlier.shipped(entry.path());
+        Difference absent = Difference.absent(entry, before == null ? State.NEW : State.DELETED);
         if (emptyDirectory != null && VolumeFiles.isWithin(entry.path(), emptyDirectory)) {
-            return new Difference(entry, State.NEW, null, null);
+            return Difference.absent(entry, State.NEW);
         }
         String name = VolumeFiles.name(entry.path());
         try {
@@ -85,13 +84,18 @@ final class TreeComparison implements Closeable {
                 return absent;
             }
             FileMark mark = FileMark.read(parent, name);
-            return new Difference(entry, state(entry, before, parent, status, mark), status, mark);
+            return new Difference(
+                    entry,
+                    state(entry, before, parent, status, mark),
+                    status,
+                    mark,
+                    earlier.ofVersion(entry.path()) != null);
         } catch (VolumeFiles.BlockedException e) {
-            return new Difference(entry, State.BLOCKED, null, null);
+            return Difference.absent(entry, State.BLOCKED);
         } catch (LinuxException e) {
             // The application has just deleted or replaced the file.
             if (e.errno() == LinuxException.ENOENT || e.errno() == LinuxException.EINVAL) {
-                return new Difference(entry, State.DELETED, null, null);
+                return Difference.absent(entry, State.DELETED);
             }
             throw e;
         }
@@ -123,24 +127,8 @@ final class TreeComparison implements Closeable {
                 : State.CHANGED;
     }
 
-    private @Nullable Entry previousAt(String path) throws IOException {
-        if (previousIndex == null) {
-            return null;
-        }
-        if (previous == null) {
-            previous = new FileTreeReader(previousIndex);
-            previousEntry = previous.next();
-        }
-        while (previousEntry != null && FileTree.compare(previousEntry.path(), path) < 0) {
-            previousEntry = previous.next();
-        }
-        return previousEntry != null && previousEntry.path().equals(path) ? previousEntry : null;
-    }
-
     @Override
     public void close() throws IOException {
-        if (previousIndex != null) {
-            previousIndex.close();
-        }
+        earlier.close();
     }
 }

@@ -34,23 +34,25 @@ final class TreeUpdate {
 
     private final VolumeFiles files;
     private final Path index;
-    private final @Nullable Path previous;
+    private final @Nullable AppliedVersion previous;
     private final Path staging;
     private final boolean overwrite;
 
-    /** Installs a staged file. */
-    @FunctionalInterface
+    /** Changes a volume, or a container's view of it. */
     interface Installer {
         void install(OpenDirectory staging, String name, Difference difference) throws IOException;
+
+        /** Removes a file if it still has that status, or a directory if it is empty. */
+        void remove(String path, FileStatus status) throws IOException;
     }
 
     /**
      * Prepares an update.
      *
-     * @param previous the index that was applied last, if this node has it
+     * @param previous the version that the volume has, or null to treat all absent files as new
      * @param overwrite whether to replace the files that the application has changed or deleted, too
      */
-    TreeUpdate(VolumeFiles files, Path index, @Nullable Path previous, Path staging, boolean overwrite) {
+    TreeUpdate(VolumeFiles files, Path index, @Nullable AppliedVersion previous, Path staging, boolean overwrite) {
         this.files = files;
         this.index = index;
         this.previous = previous;

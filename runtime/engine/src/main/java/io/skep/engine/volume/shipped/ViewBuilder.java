@@ -75,6 +75,32 @@ final class ViewBuilder implements TreeUpdate.Installer, Closeable {
         }
     }
 
+    /** Hides a file in a private directory. A directory stays, because others may still write to it. */
+    @Override
+    public void remove(String path, FileStatus status) throws IOException {
+        if (status.isDirectory()) {
+            return;
+        }
+        makePrivate(VolumeFiles.parent(path));
+        for (VolumeFiles tree : List.of(files, original)) {
+            tree.create(VolumeFiles.parent(path)).delete(VolumeFiles.name(path));
+        }
+    }
+
+    /** Mounts an empty file over a regular one, which leaves its directory shared. */
+    void mask(String path, FileStatus status) throws IOException {
+        if (!status.isRegularFile() || mounts.containsKey(path)) {
+            return;
+        }
+        String name = VolumeFiles.name(path);
+        OpenDirectory in = files.create(VolumeFiles.parent(path));
+        in.createFile(name).close();
+        in.setOwner(name, status.uid(), status.gid());
+        in.setMode(name, status.mode() & 0777);
+        original.create(VolumeFiles.parent(path)).createLink(name, in, name);
+        mount(path, true);
+    }
+
     private void createDirectory(String path, FileStatus model) throws IOException {
         var _ = original.create(path);
         OpenDirectory created = files.create(path);

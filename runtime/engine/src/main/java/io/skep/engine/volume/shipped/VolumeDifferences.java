@@ -14,13 +14,20 @@ import java.util.stream.Stream;
 /**
  * The files of a tree that a volume lacks or has with other content.
  *
- * @param listed the first {@value #LISTED_MAX}, starting with those that a deploy does not update
+ * @param listed up to {@value #LISTED_MAX} that a deploy does not update, and then as many that it does
  */
 public record VolumeDifferences(long count, List<File> listed) {
-    private static final int LISTED_MAX = 100;
+    private static final int LISTED_MAX = 10_000;
+
+    /** The version with which the volume's file was last shipped. */
+    public enum Shipped {
+        THIS,
+        OTHER,
+        UNKNOWN
+    }
 
     /** A file that differs. It is updatable if the application has neither changed nor deleted it. */
-    public record File(String path, boolean missing, boolean updatable) {}
+    public record File(String path, boolean missing, boolean updatable, Shipped shipped) {}
 
     /** Compares an index with the data of a volume. */
     public static VolumeDifferences of(Path data, InputStream index) throws IOException {
@@ -28,8 +35,7 @@ public record VolumeDifferences(long count, List<File> listed) {
         List<File> others = new ArrayList<>();
         long count = 0;
         try (VolumeFiles files = new VolumeFiles(data);
-                TreeComparison comparison = new TreeComparison(
-                        files, ShippedVolume.appliedIndex(data, AppliedVersion.read(files.root())), true)) {
+                TreeComparison comparison = new TreeComparison(files, AppliedVersion.read(files.root()), true)) {
             FileTreeReader reader = new FileTreeReader(index);
             var _ = reader.next();
             for (Entry entry = reader.next(); entry != null; entry = reader.next()) {
@@ -42,15 +48,20 @@ public record VolumeDifferences(long count, List<File> listed) {
                     count++;
                     List<File> list = updated ? updatable : others;
                     if (list.size() < LISTED_MAX) {
-                        list.add(new File(entry.path(), difference.status() == null, updated));
+                        list.add(new File(entry.path(), difference.status() == null, updated, shipped(difference)));
                     }
                 }
             }
         }
         return new VolumeDifferences(
-                count,
-                Stream.concat(others.stream(), updatable.stream())
-                        .limit(LISTED_MAX)
-                        .toList());
+                count, Stream.concat(others.stream(), updatable.stream()).toList());
+    }
+
+    private static Shipped shipped(TreeComparison.Difference difference) {
+        FileMark mark = difference.mark();
+        if (mark == null) {
+            return Shipped.UNKNOWN;
+        }
+        return mark.hasContentOf(FileMark.of(difference.entry())) ? Shipped.THIS : Shipped.OTHER;
     }
 }

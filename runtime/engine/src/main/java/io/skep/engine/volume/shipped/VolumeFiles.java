@@ -13,11 +13,13 @@ import org.jspecify.annotations.Nullable;
  * last directory stays open, because an index lists a directory's files together.
  */
 final class VolumeFiles implements Closeable {
+    private final Path directory;
     private final OpenDirectory root;
     private @Nullable OpenDirectory last;
     private String lastPath = "";
 
     VolumeFiles(Path directory) throws IOException {
+        this.directory = directory;
         root = OpenDirectory.of(directory);
     }
 
@@ -38,6 +40,10 @@ final class VolumeFiles implements Closeable {
         return directory.isEmpty()
                 || (path.startsWith(directory)
                         && (path.length() == directory.length() || path.charAt(directory.length()) == '/'));
+    }
+
+    Path path() {
+        return directory;
     }
 
     OpenDirectory root() {
@@ -100,7 +106,35 @@ final class VolumeFiles implements Closeable {
         return status;
     }
 
-    private void closeLast() throws IOException {
+    /** Returns the status of a path, or null if there is nothing at it. */
+    @Nullable
+    FileStatus status(String path) throws IOException {
+        try {
+            OpenDirectory parent = find(parent(path));
+            return parent == null ? null : parent.find(name(path));
+        } catch (BlockedException e) {
+            return null;
+        }
+    }
+
+    /** Returns whether a path is a directory, or a file that still has the content with which it was shipped. */
+    boolean isUnchanged(String path, FileStatus status) throws IOException {
+        try {
+            OpenDirectory parent = find(parent(path));
+            return parent != null && (status.isDirectory() || FileMark.isPristine(parent, name(path), status));
+        } catch (BlockedException e) {
+            return false;
+        } catch (LinuxException e) {
+            // The application has just deleted or replaced it.
+            if (e.errno() == LinuxException.ENOENT || e.errno() == LinuxException.EINVAL) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Must follow the removal of a directory, which may be the one that is kept open. */
+    void closeLast() throws IOException {
         OpenDirectory open = last;
         last = null;
         if (open != null) {

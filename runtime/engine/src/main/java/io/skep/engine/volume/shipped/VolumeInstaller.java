@@ -59,6 +59,30 @@ final class VolumeInstaller implements TreeUpdate.Installer {
         }
     }
 
+    @Override
+    public void remove(String path, FileStatus status) throws IOException {
+        String name = VolumeFiles.name(path);
+        try {
+            OpenDirectory parent = files.find(VolumeFiles.parent(path));
+            if (parent == null) {
+                return;
+            } else if (status.isDirectory()) {
+                parent.removeDirectory(name);
+            } else if (isUntouched(parent.find(name), status)) {
+                parent.unlink(name);
+            }
+            durability.sync(parent);
+            files.closeLast();
+        } catch (VolumeFiles.BlockedException e) {
+            // The application has just put something else there, and its changes win.
+        } catch (LinuxException e) {
+            // A directory stays while it has files.
+            if (!status.isDirectory() && e.errno() != LinuxException.ENOENT) {
+                throw new IOException(path + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
     private static boolean isUntouched(@Nullable FileStatus now, FileStatus compared) {
         return now != null && now.inode() == compared.inode() && now.modified().equals(compared.modified());
     }

@@ -11,6 +11,7 @@ import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTree.Part;
 import io.skep.common.files.FileTreeSource;
 import io.skep.common.files.FileTreeWriter;
+import io.skep.common.files.ShippedFiles;
 import io.skep.engine.copy.LocalTreeCopy;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.volume.shipped.ShippedVolume.Isolation;
@@ -363,6 +364,151 @@ class ShippedVolumeTest {
                         new ShippedVolume.Consumer("last", user(0), true, false, Isolation.NONE),
                         () -> kept);
         assertThat(list(data)).containsExactly("code=edited", "new=2");
+    }
+
+    @Test
+    void updatesSeededFilesAndRollsThemBack() throws IOException {
+        String seed = tree("app=1", "db=rows", "deleted=1", "edited=1");
+        ShippedVersion seeded = new ShippedVersion(tree(), seed, 0);
+        apply(seeded);
+        Files.delete(data.resolve("deleted"));
+        Files.writeString(data.resolve("edited"), "X");
+
+        ShippedVersion second = edited(seeded, 1, tree("app=2", "d/", "d/new=2", "deleted=2", "edited=2"), "-");
+        ShippedVersion third = edited(seeded, 2, tree("app=3", "d/", "d/new=3", "more=3"), "-");
+        apply(second);
+        assertThat(list(data)).containsExactly("app=2", "d/", "d/new=2", "db=rows", "edited=X");
+        apply(third);
+        apply(second);
+        assertThat(list(data)).containsExactly("app=2", "d/", "d/new=2", "db=rows", "edited=X");
+        apply(third);
+        Files.writeString(data.resolve("more"), "X");
+        apply(seeded);
+        assertThat(list(data)).containsExactly("app=1", "db=rows", "edited=X", "more=X");
+        assertThat(ShippedVolume.stateDirectory(data)).isDirectoryNotContaining("glob:**/undo-*");
+    }
+
+    @Test
+    void aVersionWithoutAnUntrackedFileLeavesItAlone() throws IOException {
+        ShippedVersion seeded = new ShippedVersion(tree(), tree("app=1"), 0);
+        apply(seeded);
+        apply(edited(seeded, 1, tree("app=2", "new=2"), "-"));
+        ShippedVersion clone = edited(new ShippedVersion(tree("tracked=1"), null, 0), 2, "-", "-");
+        apply(clone);
+        assertThat(list(data)).containsExactly("app=2", "new=2", "tracked=1");
+        apply(edited(clone, 3, tree("app=3"), "-"));
+        apply(clone);
+        assertThat(list(data)).containsExactly("app=2", "new=2", "tracked=1");
+    }
+
+    @Test
+    void removesOnlyUnchangedFilesAndBringsThemBack() throws IOException {
+        ShippedVersion first = new ShippedVersion(
+                tree("edited=1", "old/", "old/conf=1", "used/", "used/conf=1"), tree("link>x", "seeded=1"), 0);
+        apply(first);
+        Files.writeString(data.resolve("edited"), "X");
+        Files.writeString(data.resolve("own"), "X");
+        Files.writeString(data.resolve("used/log"), "X");
+        List<String> before = list(data);
+
+        apply(edited(
+                new ShippedVersion(tree("new/", "new/conf=1"), first.seed(), 0),
+                1,
+                "-",
+                removed("edited", "link", "old/", "old/conf", "own", "seeded", "used/", "used/conf")));
+        assertThat(list(data)).containsExactly("edited=X", "new/", "new/conf=1", "own=X", "used/", "used/log=X");
+        apply(first);
+        assertThat(list(data)).isEqualTo(before);
+    }
+
+    @Test
+    void aRemovedFileReturnsWithALaterVersion() throws IOException {
+        ShippedVersion seeded = new ShippedVersion(tree(), tree("a=1", "b=1"), 0);
+        apply(seeded);
+        apply(edited(seeded, 1, "-", removed("a")));
+        apply(edited(seeded, 2, tree("a=1"), "-"));
+        assertThat(list(data)).containsExactly("a=1", "b=1");
+
+        AtomicFiles.deleteTree(data);
+        Files.createDirectory(data);
+        apply(edited(seeded, 3, tree("b=3"), removed("a")));
+        assertThat(list(data)).as("a new volume").containsExactly("b=3");
+    }
+
+    @Test
+    void aRollbackAfterAFailedDownloadRestoresRemovedFiles() throws IOException {
+        ShippedVersion first = new ShippedVersion(tree("old=1", "other=1"), null, 0);
+        apply(first);
+        managers.downloadsMax = managers.downloads;
+        ShippedVersion moved = edited(new ShippedVersion(tree("new=2", "other=1"), null, 0), 1, "-", removed("old"));
+        assertThatThrownBy(() -> apply(moved)).hasMessage("no manager is reachable");
+        apply(first);
+        assertThat(list(data)).containsExactly("old=1", "other=1");
+    }
+
+    @Test
+    void runningTasksKeepTheFilesThatANewVersionRemoves() throws IOException {
+        ShippedVersion first = edited(new ShippedVersion(tree("old=1"), null, 0), 1, "-", "-");
+        ShippedVersion moved = edited(new ShippedVersion(tree("new=1"), null, 0), 2, "-", removed("old"));
+        apply(first);
+        VersionView view = new VersionView(data, "task");
+
+        apply(moved, 0, Isolation.ALL_FILES);
+        assertThat(list(view.files())).containsExactly("new=1");
+        view.close();
+        assertThat(list(data)).containsExactly("old=1");
+
+        apply(moved, 0, Isolation.CHANGED_FILES);
+        assertThat(view.binds("")).containsExactly(new Bind("", false), new Bind("old", true));
+        assertThat(list(view.files())).containsExactly("old=");
+        view.close();
+        assertThat(list(data)).containsExactly("new=1", "old=1");
+
+        // That version has failed, and the next one gets the same revision.
+        apply(edited(new ShippedVersion(tree("old=2"), null, 0), 2, "-", "-"));
+        assertThat(list(data)).containsExactly("old=2");
+    }
+
+    @Test
+    void keepsTheUndoRecordsOfTenVersions() throws IOException {
+        ShippedVersion seeded = new ShippedVersion(tree("kept=0"), null, 0);
+        apply(seeded);
+        for (int revision = 1; revision <= 12; revision++) {
+            apply(edited(seeded, revision, tree(revision + "=x"), "-"));
+        }
+        apply(seeded);
+        assertThat(list(data)).containsExactly("1=x", "2=x", "kept=0");
+    }
+
+    @Test
+    void tellsWhichVersionTheApplicationHasChanged() throws IOException {
+        apply(tree("both=1", "theirs=1"));
+        for (String name : List.of("both", "own", "theirs")) {
+            Files.writeString(data.resolve(name), "X");
+        }
+        assertThat(VolumeDifferences.of(data, managers.open(tree("both=2", "own=2", "theirs=1")))
+                        .listed())
+                .map(file -> file.path() + " " + file.shipped())
+                .containsExactly("both OTHER", "own UNKNOWN", "theirs THIS");
+    }
+
+    private static ShippedVersion edited(ShippedVersion base, long revision, String untracked, String removed) {
+        return new ShippedVersion(base.tree(), base.seed(), 0, new ShippedVersion.Edits(revision, untracked, removed));
+    }
+
+    private String removed(String... paths) {
+        List<Entry> entries = new ArrayList<>(List.of(Entry.directory("", 0755)));
+        for (String path : paths) {
+            entries.add(
+                    path.endsWith("/")
+                            ? Entry.directory(path.substring(0, path.length() - 1), ShippedFiles.REMOVED_MODE)
+                            : Entry.file(path, ShippedFiles.REMOVED_MODE, 0, Digests.of(new byte[0])));
+        }
+        return managers.store(FileTreeWriter.index(List.of(), entries));
+    }
+
+    private void apply(ShippedVersion version) throws IOException {
+        apply(version, 0, Isolation.NONE);
     }
 
     private ShippedVolume volume() {

@@ -100,7 +100,8 @@ final class SafeUpdateHost {
     }
 
     private TaskState advance(ClusterState state, Task task, TaskState status) {
-        String version = task.getSpec().getContainer().getImage();
+        String image = task.getSpec().getContainer().getImage();
+        String version = SafeUpdateSimulation.schema(image);
         boolean isolates = StackUpdates.isolates(state, SafeUpdateSimulation.STACK);
         if (status.getNumber() > TaskState.RUNNING_VALUE || task.getDesiredState() == TaskState.READY) {
             return status;
@@ -118,7 +119,7 @@ final class SafeUpdateHost {
                 isolated.add(task.getId());
             }
             return TaskState.STARTING;
-        } else if (version.endsWith(SafeUpdateSimulation.BROKEN)) {
+        } else if (image.endsWith(SafeUpdateSimulation.BROKEN)) {
             running.remove(task.getId());
             return TaskState.FAILED;
         } else if (!isolates) {

@@ -28,11 +28,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Runs safe updates of a stack on two nodes with the production control loop, while clients write. Leaders change,
- * nodes are cut off, reports get lost, operations fail, and users cancel.
+ * Runs safe and plain deployments of a stack on two nodes with the production control loop, while clients write. Leaders change,
+ * nodes are cut off, reports get lost, operations fail, and users cancel or deploy again.
  *
  * <p>It has its own state, clock and random source, and does not affect the rest of a run.
  */
@@ -40,7 +41,11 @@ final class SafeUpdateSimulation {
     static final String STACK = "shop";
     static final String BROKEN = "-broken";
 
-    private static final int UPDATES = 3;
+    /** Separates an image's schema from the number of a plain deployment, which has no copy and so migrates nothing. */
+    static final String SAME_SCHEMA = "_";
+
+    private static final int UPDATES = 7;
+    private static final Set<Integer> PLAIN = Set.of(4, 5, 7);
     private static final int FAULTY_TURNS = 60;
     private static final int RECOVERY_TURNS = 400;
 
@@ -86,7 +91,7 @@ final class SafeUpdateSimulation {
         for (int version = 1; version <= UPDATES && verdict.first() == null; version++) {
             start(version, random.nextBoolean());
             for (int turn = 0; turn < FAULTY_TURNS && StackUpdates.isActive(state, STACK); turn++) {
-                disturb();
+                disturb(version);
                 turn(true);
             }
             recover();
@@ -98,13 +103,25 @@ final class SafeUpdateSimulation {
     }
 
     private void start(int version, boolean broken) {
+        boolean plain = PLAIN.contains(version);
+        String image = plain ? schema(image()) + SAME_SCHEMA + state.version() : "app:" + version;
         ChangeStackUpdate.Builder change = ChangeStackUpdate.newBuilder();
         change.getStartBuilder()
-                .addServices(spec("a", "app:" + version))
-                .addServices(spec("b", "app:" + version + (broken ? BROKEN : "")))
+                .setPlain(plain)
+                .addServices(spec("a", image))
+                .addServices(spec("b", image + (broken ? BROKEN : "")))
                 .getTimeoutBuilder()
                 .setSeconds(version == 0 ? RECOVERY_TURNS : 40);
         submit(change);
+    }
+
+    private String image() {
+        return StackUpdates.services(state, STACK).getFirst().getSpec().getTask().getContainer().getImage();
+    }
+
+    static String schema(String image) {
+        int end = image.indexOf(SAME_SCHEMA);
+        return end < 0 ? image : image.substring(0, end);
     }
 
     private void submit(ChangeStackUpdate.Builder change) {
@@ -113,7 +130,7 @@ final class SafeUpdateSimulation {
                 .build()));
     }
 
-    private void disturb() {
+    private void disturb(int version) {
         int fault = random.nextInt(100);
         if (fault < 10) {
             leader = new ControlLoop(state, now, ids, List::of);
@@ -121,6 +138,8 @@ final class SafeUpdateSimulation {
             cutOffUntil.put(hosts.get(random.nextInt(hosts.size())).id, now.plusSeconds(random.nextInt(50)));
         } else if (fault < 15) {
             submit(ChangeStackUpdate.newBuilder().setCancel(ChangeStackUpdate.Cancel.getDefaultInstance()));
+        } else if (fault < 17 && PLAIN.contains(version)) {
+            start(version, false);
         }
     }
 

@@ -18,6 +18,7 @@ class SafeUpdateSimulationTest {
             outcomes.addAll(new SafeUpdateSimulation(verdict, new Random(seed * 1_000_003L)).run());
             assertThat(verdict.first()).as("seed %d", seed).isNull();
         }
-        assertThat(outcomes).containsExactly(Phase.SUCCEEDED, Phase.ROLLED_BACK, Phase.ABORTED);
+        assertThat(outcomes).contains(Phase.SUCCEEDED, Phase.ROLLED_BACK, Phase.ABORTED, Phase.SUPERSEDED)
+                .doesNotContain(Phase.ABANDONED);
     }
 }

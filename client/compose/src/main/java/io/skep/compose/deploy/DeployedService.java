@@ -102,12 +102,6 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
                 : tasks.stream().anyMatch(task -> state(task).equals("running"));
     }
 
-    /** Whether its newest tasks have all completed. */
-    boolean hasCompleted() {
-        List<JsonView> newest = newestTasks();
-        return !newest.isEmpty() && newest.stream().allMatch(task -> state(task).equals("complete"));
-    }
-
     /** Whether it has a task that does not run yet, or is restarted after exiting with 0 for lack of a policy. */
     boolean needsComposeBehaviour() {
         return !isJob()

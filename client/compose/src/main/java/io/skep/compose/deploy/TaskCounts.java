@@ -3,6 +3,7 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.DeployedService.state;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,10 +71,13 @@ final class TaskCounts implements ServiceWaiter.Source {
     }
 
     private Map<String, Object> describe(String name, DeployedService service) {
+        String restart = service.spec().text(SpecEdits.TASK, "RestartPolicy", "Condition");
         boolean mayComplete = service.isJob()
-                || service.spec()
-                        .text(SpecEdits.TASK, "RestartPolicy", "Condition")
-                        .matches("none|on-failure");
+                || restart.matches("none|on-failure")
+                || (restart.isEmpty()
+                        && service.spec()
+                                .text("Labels", SkepLabel.COMPOSE.key())
+                                .equals("true"));
         List<JsonView> failed = service.tasks().stream()
                 .filter(task -> !settled.contains(task.text("ID"))
                         && (DeployedService.hasFailed(task)

@@ -90,6 +90,10 @@ final class RollbackScope {
         String job = runningJob();
         if (job != null) {
             update.setKeptReason("job " + job + " is still running");
+        } else if (update.getRequest().getDetached()
+                && services(update.getAppliedList()).anyMatch(this::awaitsData)) {
+            // Changing a constraint and then moving the volume is how a service goes to another node.
+            update.setKeptReason("its tasks wait for a node with their data");
         } else if (service != null
                 && update.getRequest().getKeepFailedServicesList().contains(failed)) {
             boolean continues = service.getSpec().getUpdate().getFailureAction() == UpdateConfig.FailureAction.CONTINUE;
@@ -129,11 +133,23 @@ final class RollbackScope {
         return !container
                         .getImage()
                         .equals(previous.getSpec().getTask().getContainer().getImage())
-                && container.getMountsList().stream()
-                        .anyMatch(mount -> !mount.getReadonly()
-                                && (mount.getType() == Mount.Type.VOLUME || mount.getType() == Mount.Type.BIND)
-                                && !mount.getSource().isEmpty())
+                && writesData(service)
                 && hasNewTask(service, task -> task == TaskState.STARTING || task == TaskState.RUNNING);
+    }
+
+    private boolean awaitsData(Service service) {
+        return writesData(service)
+                && state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> TaskStates.isDesired(task)
+                                && !task.getHeld()
+                                && task.getStatus().getState() == TaskState.PENDING);
+    }
+
+    private static boolean writesData(Service service) {
+        return service.getSpec().getTask().getContainer().getMountsList().stream()
+                .anyMatch(mount -> !mount.getReadonly()
+                        && (mount.getType() == Mount.Type.VOLUME || mount.getType() == Mount.Type.BIND)
+                        && !mount.getSource().isEmpty());
     }
 
     private boolean hasNewTask(Service service, Predicate<TaskState> matches) {

@@ -187,6 +187,20 @@ final class PlainDeploymentTest {
     }
 
     @Test
+    void aDetachedDeploymentStaysWhileTheOwnerMovesItsData() {
+        ServiceSpec.Builder db = db("app:1");
+        db.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==elsewhere");
+        deploy(db);
+        pass(80);
+        reach(Phase.ROLLED_BACK);
+
+        deploy(request -> request.setDetached(true), db);
+        pass(80);
+        reach(Phase.FAILED);
+        assertThat(update().getKeptReason()).isEqualTo("its tasks wait for a node with their data");
+    }
+
+    @Test
     void aRollbackSkipsTheDeploymentsThatNeverCameUp() {
         deploy(request -> request.setKeepFailed(true), spec("web", BROKEN), spec("extra", "app:2"));
         reach(Phase.FAILED);

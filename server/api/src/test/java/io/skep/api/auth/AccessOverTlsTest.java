@@ -469,6 +469,11 @@ class AccessOverTlsTest {
 
     @Test
     void aPlainDeploymentAndItsProgressStayWithinTheCallersScope() throws Exception {
+        cluster.submit(change -> change.put(
+                Kind.CLUSTER,
+                Objects.requireNonNull(change.state().cluster()).toBuilder()
+                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .build()));
         String request = "{'Plain': true, 'Services': [{'Spec': {'Name': '%1$s_web', 'Labels':"
                 + " {'com.docker.stack.namespace': '%1$s'}, 'TaskTemplate':"
                 + " {'ContainerSpec': {'Image': 'web:2'}}}}]}";

@@ -32,8 +32,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Runs safe and plain deployments of a stack on two nodes with the production control loop, while clients write. Leaders change,
- * nodes are cut off, reports get lost, operations fail, and users cancel or deploy again.
+ * Runs safe and plain deployments of a stack on two nodes with the production control loop, while clients write.
+ * Leaders change, nodes are cut off, reports get lost, operations fail, and users cancel or deploy again.
  *
  * <p>It has its own state, clock and random source, and does not affect the rest of a run.
  */
@@ -116,7 +116,12 @@ final class SafeUpdateSimulation {
     }
 
     private String image() {
-        return StackUpdates.services(state, STACK).getFirst().getSpec().getTask().getContainer().getImage();
+        return StackUpdates.services(state, STACK)
+                .getFirst()
+                .getSpec()
+                .getTask()
+                .getContainer()
+                .getImage();
     }
 
     static String schema(String image) {

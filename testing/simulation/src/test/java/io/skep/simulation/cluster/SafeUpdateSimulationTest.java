@@ -18,7 +18,8 @@ class SafeUpdateSimulationTest {
             outcomes.addAll(new SafeUpdateSimulation(verdict, new Random(seed * 1_000_003L)).run());
             assertThat(verdict.first()).as("seed %d", seed).isNull();
         }
-        assertThat(outcomes).contains(Phase.SUCCEEDED, Phase.ROLLED_BACK, Phase.ABORTED, Phase.SUPERSEDED)
+        assertThat(outcomes)
+                .contains(Phase.SUCCEEDED, Phase.ROLLED_BACK, Phase.ABORTED, Phase.SUPERSEDED)
                 .doesNotContain(Phase.ABANDONED);
     }
 }

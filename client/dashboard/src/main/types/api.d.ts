@@ -318,6 +318,10 @@ declare namespace Api {
     ID: string;
     Stack: string;
     Origin: string;
+    Number?: number;
+    Plain?: boolean;
+    Changes?: string[];
+    ReturnsTo?: number;
     Undoes: string;
     Phase: string;
     Status: string;

@@ -27,6 +27,7 @@ public final class StackCommand implements Runnable {
                 .addSubcommand(new StackListCommand(terminal))
                 .addSubcommand(new StackTasksCommand(terminal))
                 .addSubcommand(new StackRemoveCommand(terminal))
+                .addSubcommand(new StackHistoryCommand(terminal))
                 .addSubcommand(new StackRollbackCommand(terminal))
                 .addSubcommand(new StackFollowCommand(terminal))
                 .addSubcommand(new StackFollowingCommand(terminal))

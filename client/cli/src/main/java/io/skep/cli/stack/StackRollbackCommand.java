@@ -9,19 +9,28 @@ import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackRollback;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep stack rollback}: undoes the last deployment of a stack. */
+/** {@code skep stack rollback}: returns a stack to an earlier deployment. */
 @Command(
         name = "rollback",
         description = {
-            "Return a stack's services, shipped files, secrets and configs to the previous deploy.",
-            "The data in volumes stays as it is, unless you pass --data. During a safe update, cancels that update."
+            "Return a stack's services, shipped files, secrets and configs to the previous deploy, or to an earlier one.",
+            "The data in volumes stays as it is, unless you pass --data. Without --to or --data, cancels a deployment in"
+                    + " progress.",
+            "To undo deployment 5 and all later ones, with what they did to the data, pass --to 4 --data."
+                    + " skep stack history shows that command beside each copy."
         },
-        footer = {"skep stack rollback shop", "skep stack rollback shop --data"},
+        footer = {
+            "skep stack rollback shop",
+            "skep stack rollback shop --data",
+            "skep stack rollback shop --to 4 --data"
+        },
         mixinStandardHelpOptions = true)
 final class StackRollbackCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -38,8 +47,15 @@ final class StackRollbackCommand implements Callable<Integer> {
     private boolean withRegistryAuth;
 
     @Option(
+            names = "--to",
+            paramLabel = "N",
+            description = "Run deployment N of skep stack history again, and so undo all later ones")
+    private @Nullable Long number;
+
+    @Option(
             names = "--data",
-            description = "Return services and volumes to before the last safe update; later writes are set aside")
+            description = "Also return the volumes to how deployment N left them, or without --to, to before the last"
+                    + " safe update; later writes are set aside")
     private boolean data;
 
     @Option(
@@ -56,8 +72,10 @@ final class StackRollbackCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (data && abandon) {
-            throw new IOException("--data and --abandon exclude each other; pass one of them");
+        if (abandon && (data || number != null)) {
+            throw new IOException((data ? "--data" : "--to") + " and --abandon exclude each other; pass one of them");
+        } else if (number != null && number < 0) {
+            throw new IOException("invalid value for --to: expected a number from skep stack history");
         }
         String stack = target.name(terminal);
         StackOutput output = new StackOutput(terminal);
@@ -67,22 +85,40 @@ final class StackRollbackCommand implements Callable<Integer> {
                     new StackDeployer.Waiting(detach, true, wait.timeout(), terminal.clock(), wait.progress(output));
             StackRollback rollback = new StackRollback(api, stack, waiting, output::print);
             String done = "Stack " + stack + (detach ? " is being rolled back" : " is rolled back");
-            JsonView active = data ? JsonView.EMPTY : rollback.active();
-            if (data) {
-                rollback.restoreData();
-                output.print(done + ", with its data.");
-            } else if (abandon || active.has()) {
+            String unchanged = "Stack " + stack + " is already as it was before its last deploy.";
+            JsonView active = data || number != null ? JsonView.EMPTY : rollback.active();
+            if (abandon || active.has()) {
                 String status = rollback.cancel(abandon);
                 output.print(active.flag("Plain") && !abandon ? done + "." : "Stack " + stack + ": " + status + ".");
+            } else if (number != null || rollback.followsHistory(data)) {
+                JsonView update = rollback.submit(number, data, logins);
+                if (update.has("ID")) {
+                    StackHistoryText text = new StackHistoryText(stack, StackRollback.history(api, stack, true));
+                    output.print(text.target(update));
+                    output.print(done + restoredData(rollback.await(update)) + ".");
+                    text.hints(update).forEach(output::print);
+                } else {
+                    output.print(
+                            number == null
+                                    ? unchanged
+                                    : "Stack " + stack + " already has the specs of deployment " + number + ".");
+                }
+            } else if (data) {
+                rollback.restoreData();
+                output.print(done + ", with its data.");
             } else {
-                output.print(
-                        rollback.undoLast(logins)
-                                ? done + "."
-                                : "Stack " + stack + " is already as it was before its last deploy.");
+                output.print(rollback.undoLast(logins) ? done + "." : unchanged);
             }
             return 0;
         } catch (DeployFailedException e) {
             throw output.explain(e);
         }
+    }
+
+    private String restoredData(JsonView rollback) {
+        List<String> unrestored = rollback.strings("UnrestoredVolumes");
+        return !data
+                ? ""
+                : unrestored.isEmpty() ? ", with its data" : ", but not the data of " + String.join(", ", unrestored);
     }
 }

@@ -29,7 +29,8 @@ final class VolumeRemoveCommand implements Callable<Integer> {
     @Parameters(
             arity = "1..*",
             paramLabel = "NAME",
-            description = "Volume name, or a host path to forget; its files stay")
+            description =
+                    "Name of a volume or of a copy in skep stack history, or a host path to forget; its files stay")
     private List<String> names = List.of();
 
     @Option(names = "--node", paramLabel = "NODE", description = "Delete only the stale or unpinned copy on this node")

@@ -121,6 +121,7 @@ final class DeploymentWatch {
             unhealthy = services.poll(plan == null ? update.strings("Services") : plan.serviceNames());
         } else if (!update.flag("Finished")) {
             Stream.concat(update.strings("Details").stream(), Stream.of(update.text("Status")))
+                    .filter(line -> !update.strings("Notes").contains(line))
                     .filter(reported::add)
                     .forEach(line -> waiting.status().accept(stack + ": " + line));
         }

@@ -97,7 +97,7 @@ public final class StackDeployer {
      */
     public void deploy(StackPlan plan, Submission submission, Waiting waiting)
             throws IOException, InterruptedException {
-        boolean upgraded = isUpgraded();
+        boolean upgraded = isUpgraded(api);
         boolean changes = !plan.changedServices().isEmpty() || !plan.removals().isEmpty();
         boolean safe = submission.safe() && changes;
         if (safe && !upgraded) {
@@ -212,7 +212,7 @@ public final class StackDeployer {
     }
 
     /** Returns whether all managers can carry out plain deployments. */
-    private boolean isUpgraded() throws IOException {
+    static boolean isUpgraded(StackApi api) throws IOException {
         try {
             return api.get("/skep/features").number("Level") >= LEVEL;
         } catch (ApiStatusException e) {

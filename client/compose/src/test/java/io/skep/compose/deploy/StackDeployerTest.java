@@ -431,6 +431,18 @@ class StackDeployerTest {
     }
 
     @Test
+    void anOlderManagerNeverGetsARollbackThatItWouldMistakeForOneOfTheData() throws Exception {
+        daemon.respond("/skep/features", "{Level: 5}");
+        daemon.respondInTurn("/skep/stacks/app/rollbacks", response(404, "{message: page not found}"));
+
+        assertThat(rollback(false).followsHistory(false)).isFalse();
+        assertThatIOException()
+                .isThrownBy(() -> rollback(false).submit(4L, false, RegistryLogins.NONE))
+                .withMessageEndingWith("upgrade Skep on all managers");
+        assertThat(daemon.changes()).containsExactly("POST /skep/stacks/app/rollbacks");
+    }
+
+    @Test
     void cancelingReturnsTheFinalStatusUnlessDetached() throws Exception {
         daemon.respond("/skep/stacks/app/cancel", "{ID: u1, Status: stopping}");
         ends("rolled_back", "");

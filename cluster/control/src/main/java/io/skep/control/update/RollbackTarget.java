@@ -128,6 +128,10 @@ final class RollbackTarget {
         StackUpdate last = history.entry(history.current()).orElse(null);
         if (present.isEmpty()) {
             throw new CommandException(Code.NOT_FOUND, title() + " not found; see skep stack ls");
+        } else if (history.lastApplied()
+                .filter(each -> each.getRequest().getPlain() && !StackHistory.tookEffect(each))
+                .isPresent()) {
+            return null;
         } else if (last != null && StackHistory.isRollback(last)) {
             StackUpdate undone = state.stackUpdates().get(last.getUndoes());
             if (last.getRequest().getPlain() && undone != null && undone.getNumber() == history.replacedBy(last)) {

@@ -33,6 +33,7 @@ public final class StackHistory {
     public static boolean tookEffect(StackUpdate update) {
         return update.hasFinishedAt()
                 && (update.getPhase() == Phase.SUCCEEDED
+                        || update.getKeptServicesCount() > 0
                         || (update.getPhase() != Phase.ROLLED_BACK && update.getAppliedCount() > 0));
     }
 
@@ -40,9 +41,16 @@ public final class StackHistory {
         return !update.getUndoes().isEmpty();
     }
 
-    /** Returns the number of the last deployment that took effect. */
+    /** Returns the number of the deployment that is in effect. */
     public long current() {
-        return last(StackHistory::tookEffect).map(StackUpdate::getNumber).orElse(0L);
+        return lastApplied()
+                .map(last -> tookEffect(last) ? last.getNumber() : replacedBy(last))
+                .orElse(0L);
+    }
+
+    /** Returns the last deployment that changed the stack, even if that was undone. */
+    Optional<StackUpdate> lastApplied() {
+        return last(update -> tookEffect(update) || update.getPhase() == Phase.ROLLED_BACK);
     }
 
     /** Returns the number of the deployment whose specs and data a record holds. */

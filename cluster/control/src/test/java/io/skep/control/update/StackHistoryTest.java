@@ -325,6 +325,23 @@ final class StackHistoryTest {
         assertThat(numbers()).containsExactly(1L, 2L, 3L);
     }
 
+    @Test
+    void aRollbackAfterAPlainDeploymentThatWasUndoneGoesNoFurtherBack() {
+        finish(plain(db("a", "app:2")), Phase.SUCCEEDED);
+        finish(plain(db("a", BROKEN)), Phase.ROLLED_BACK);
+        run(rollBack(false));
+        assertThat(numbers()).containsExactly(1L, 2L, 3L);
+        assertThat(new StackHistory(cluster.state(), "shop").current()).isEqualTo(2);
+    }
+
+    @Test
+    void aRollbackReturnsTheServicesThatAFailureHasKept() {
+        finish(plain(db("a", BROKEN), db("b", "app:2")), Phase.ROLLED_BACK);
+        assertThat(images()).containsExactly("app:1", "app:2");
+        finish(rollBack(false), Phase.SUCCEEDED);
+        assertThat(images()).containsExactly("app:1", "app:1");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anAbandonedRestoreOffersTheRemainingCopy(boolean byOperator) {

@@ -9,15 +9,19 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
+import io.skep.api.volume.StackCopies;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.update.KeptCopies;
+import io.skep.control.update.StackHistory;
 import io.skep.control.update.UpdateText;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangeStackUpdate;
+import io.skep.wire.ChangeStackUpdate.RollBack;
 import io.skep.wire.Command;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -50,7 +54,10 @@ public final class StackUpdateEndpoints {
         router.add("GET", "/skep/stack-updates", this::list);
         router.add("GET", "/skep/stack-updates/{id}", this::show);
         router.add("POST", "/skep/stacks/{name}/updates", this::start);
-        router.add("POST", "/skep/stacks/{name}/rollback", this::rollBack);
+        router.add("GET", "/skep/stacks/{name}/history", this::history);
+        // A path of its own, because earlier releases would ignore its fields and restore the data.
+        router.add("POST", "/skep/stacks/{name}/rollbacks", this::rollBack);
+        router.add("POST", "/skep/stacks/{name}/rollback", this::rollBackData);
         router.add("POST", "/skep/stacks/{name}/cancel", this::cancel);
     }
 
@@ -64,6 +71,25 @@ public final class StackUpdateEndpoints {
                         .toList()
                 : StackUpdates.history(state, call.query("stack"));
         return Reply.json(JsonOut.array(updates.reversed(), (out, update) -> write(out, state, update)));
+    }
+
+    private Reply history(Call call) throws InterruptedException {
+        ClusterState state = clusterProvider.cluster().read();
+        String stack = call.path("name");
+        StackHistory history = new StackHistory(state, stack);
+        if (history.entries().isEmpty() && StackUpdates.services(state, stack).isEmpty()) {
+            throw new ApiException(404, StackUpdates.title(stack) + " not found; see skep stack ls");
+        }
+        StackCopies copies = new StackCopies(clusterProvider, state, history, !call.strictFlag("quick"));
+        return Reply.json(JsonOut.object(out -> {
+            out.number("Current", history.current());
+            out.flag("CanReturnToStart", history.specsOf(0).isPresent());
+            out.array("Deployments", history.entries().reversed(), (item, update) -> {
+                write(item, state, update);
+                item.flag("CanReturn", history.specsOf(update.getNumber()).isPresent());
+            });
+            copies.write(out);
+        }));
     }
 
     private Reply show(Call call) {
@@ -148,15 +174,27 @@ public final class StackUpdateEndpoints {
     }
 
     private Reply rollBack(Call call) {
-        long timeoutSeconds = call.json().number("TimeoutSeconds");
-        return reply(
-                201,
-                clusterProvider
-                        .execute(command -> change(call, command)
-                                .getRollBackBuilder()
-                                .getTimeoutBuilder()
-                                .setSeconds(timeoutSeconds))
-                        .getId());
+        JsonIn in = call.json();
+        RollBack.Builder request =
+                RollBack.newBuilder().setSpecsOnly(!in.flag("Data")).putAllRegistryAuths(in.map("RegistryAuths"));
+        if (in.number("To") < 0) {
+            throw new ApiException(400, "invalid value for To: expected the number of a deployment");
+        } else if (in.has("To")) {
+            request.setTo(in.number("To"));
+        }
+        return submit(call, request, in);
+    }
+
+    private Reply rollBackData(Call call) {
+        return submit(call, RollBack.newBuilder(), call.json());
+    }
+
+    private Reply submit(Call call, RollBack.Builder request, JsonIn in) {
+        request.getTimeoutBuilder().setSeconds(in.number("TimeoutSeconds"));
+        String id = clusterProvider
+                .execute(command -> change(call, command).setRollBack(request))
+                .getId();
+        return id.isEmpty() ? Reply.json(JsonOut.object(_ -> {})) : reply(201, id);
     }
 
     private Reply cancel(Call call) {
@@ -210,6 +248,7 @@ public final class StackUpdateEndpoints {
     private static void write(JsonOut out, ClusterState state, StackUpdate update) {
         out.text("ID", update.getId());
         out.text("Stack", update.getStack());
+        out.number("Number", update.getNumber());
         out.text("Origin", update.getRequest().getOrigin());
         out.text("Key", update.getRequest().getKey());
         out.text("Undoes", update.getUndoes());
@@ -233,7 +272,13 @@ public final class StackUpdateEndpoints {
         out.texts("Notes", update.getNotesList());
         out.texts("Volumes", update.getVolumesList());
         out.texts("KeptVolumes", UpdateText.keptVolumes(update));
-        out.flag("CanRollBackData", StackUpdates.hasCopies(update));
+        out.flag("CanRollBackData", KeptCopies.exists(update));
+        out.text("CopyEnd", update.getCopyEnd());
+        out.texts("UnrestoredVolumes", update.getUnrestoredVolumesList());
+        out.texts("Changes", update.getChangesList());
+        if (update.hasReturnsTo()) {
+            out.number("ReturnsTo", update.getReturnsTo());
+        }
         out.text("Error", update.getError());
         out.text("RestartError", update.getRestartError());
         out.text("FailedService", update.getFailedService());

@@ -54,7 +54,7 @@ final class VolumeRemoval {
         return List.copyOf(warnings);
     }
 
-    /** Deletes all copies of a pinned volume, or the only copy of another. */
+    /** Deletes all copies of a pinned volume, the only copy of another, or the copy of a safe update. */
     void removeAll() throws InterruptedException {
         VolumeRecords.requireUnused(state, name);
         VolumeRecord volume = state.volumes().get(name);
@@ -62,6 +62,9 @@ final class VolumeRemoval {
             Node holder = onlyHolder();
             if (holder != null) {
                 delete(holder);
+            } else if (state.dataRecords().get(name) == null
+                    && !StackCopies.remove(clusterProvider, state, name, warnings)) {
+                throw ClusterVolumeEndpoints.notFound(name);
             }
             if (state.dataRecords().get(name) != null) {
                 execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
@@ -129,7 +132,7 @@ final class VolumeRemoval {
                 .anyMatch(use -> use.getNodeId().equals(node.getId()) && !use.getPinned() && !use.getMissing());
     }
 
-    /** Returns the node that has an unpinned volume, or null if only the cluster's memory of it is left. */
+    /** Returns the node that has an unpinned volume, or null. */
     private @Nullable Node onlyHolder() throws InterruptedException {
         List<Node> holders = nodes.list(state.nodes().values(), List.of(name)).values().stream()
                 .filter(inventory -> inventory.volumes().containsKey(name)
@@ -137,9 +140,6 @@ final class VolumeRemoval {
                 .map(Inventory::node)
                 .toList();
         if (holders.isEmpty()) {
-            if (state.dataRecords().get(name) == null) {
-                throw ClusterVolumeEndpoints.notFound(name);
-            }
             return null;
         }
         if (holders.size() > 1) {

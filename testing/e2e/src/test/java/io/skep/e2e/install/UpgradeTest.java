@@ -152,6 +152,8 @@ class UpgradeTest {
         manager.skep("stack", "rollback", "plain").expect();
         assertThat(contents(manager, "plain")).containsExactly("1", "token-1", "word-1", "1", "2", "1");
 
+        assertThat(manager.skep("stack", "history", "safe").expect())
+                .containsPattern("safe.before-2 .* skep stack rollback safe --to 1 --data");
         manager.skep("stack", "rollback", "safe", "--data").expect();
         assertThat(contents(manager, "safe")).containsExactly("1", "token-1", "word-1", "1", "1");
         String replaced = manager.docker("volume", "ls", "-q", "--filter=name=safe_data.replaced-")

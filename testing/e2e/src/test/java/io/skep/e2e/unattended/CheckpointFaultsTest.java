@@ -109,6 +109,34 @@ class CheckpointFaultsTest {
     }
 
     @Test
+    void keepsTheRowsFromBeforeABadMigrationWhileTheDiskHasRoom() throws IOException {
+        // The volume and two copies fit, but not a third.
+        inVolume("seq 86 >rows; head -c $(($(df --output=avail -B1 . | tail -1) * 27 / 100)) /dev/urandom >large")
+                .expect();
+        deploy("seq 3 >rows; " + GOOD, "--safe").expect();
+        deploy(GOOD, "--safe").expect();
+        assertThat(inVolume("wc -l <rows").expect()).isEqualTo("3");
+        assertThat(manager.skep("stack", "history", "shop").expect())
+                .containsPattern("shop.before-2 .* deployment 2 .* MiB .* skep stack rollback shop --to 1 --data");
+        assertThat(manager.skep("stack", "rollback", "shop", "--to", "1", "--data")
+                        .expect())
+                .contains("with the data from just before deployment 2", "is rolled back, with its data.");
+        assertThat(inVolume("wc -l <rows").expect()).isEqualTo("86");
+
+        assertThat(deploy(">> migrated; exit 1", "--safe").expectFailure())
+                .contains("the oldest copy, shop.before-3", "data.failed-");
+        assertThat(deploy("true; " + GOOD, "--safe").expect())
+                .contains("the data of failed deployment 5 is no longer kept");
+        assertThat(manager.skep("stack", "history", "shop").expect())
+                .contains("shop.before-6", "what rollback 4 set aside")
+                .doesNotContain("data.failed-");
+        manager.skep("volume", "rm", "shop.before-6").expect();
+        assertThat(inVolume("ls -A ../checkpoints").expect()).isEmpty();
+        assertThat(manager.skep("volume", "rm", "shop.before-6").expectFailure())
+                .contains("no such volume");
+    }
+
+    @Test
     void backupPausesManyFilesOnlyIfOneChanges() throws IOException {
         inVolume("seq 10000 | xargs touch").expect();
         Path password = Files.writeString(lab.state().resolve("password"), "the password of the repository");

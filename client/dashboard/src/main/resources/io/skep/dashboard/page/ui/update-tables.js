@@ -25,19 +25,24 @@ export const outcome = (state, cause) => [
 /** @param {string} commit */
 export const shortCommit = (commit) => commit && h('code', { title: commit }, commit.slice(0, 7));
 
+/** @param {Api.StackUpdate} update */
+const target = ({ Origin, Undoes, ReturnsTo }) =>
+  Origin || (ReturnsTo ? `deployment ${ReturnsTo}` : Undoes ? 'the previous version' : 'a Compose file');
+
 /**
  * @param {Api.StackUpdate[]} updates
  * @param {{showStack?: boolean}} [options]
  */
 export const updateHistory = (updates, { showStack = false } = {}) => table({
-  label: 'Safe updates',
+  label: showStack ? 'Safe updates' : 'Deployments',
   rows: updates,
   key: (update) => update.ID,
   pageSize: 20,
   whenEmpty: ['No safe updates yet. Automatic updates and ', code('skep stack deploy --safe'), ' appear here.'],
   columns: [
     showStack && { title: 'Stack', cell: ({ Stack }) => (Stack.startsWith('service:') ? Stack.replace(':', ' ') : link(Stack, 'stack', Stack)) },
-    { title: 'Update to', cell: (update) => update.Origin || (update.Undoes ? 'the previous version' : 'a Compose file') },
+    { title: 'Number', style: 'number', cell: (update) => update.Number },
+    { title: 'Update to', cell: (update) => [target(update), h('small', {}, update.Changes?.join('; '))] },
     { title: 'Result', cell: (update) => outcome(update.Phase, update.Finished ? update.Error : update.Status) },
     { title: 'Started', style: 'number', cell: (update) => relativeTime(update.StartedAt) },
   ],

@@ -48,6 +48,6 @@ export default function updatesPage() {
     pageHeader({ title: 'Updates' }),
     card('Images', whenLoaded(imageUpdates(), ({ Services }) => imageTable(Services))),
     card('Stacks from git', whenLoaded(followedStacks(), gitTable)),
-    card('History', whenLoaded(stackUpdates(), (updates) => updateHistory(updates, { showStack: true }))),
+    card('History', whenLoaded(stackUpdates(), (updates) => updateHistory(updates.filter(({ Plain }) => !Plain), { showStack: true }))),
   ];
 }

@@ -1,0 +1,145 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.JsonOut;
+import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.update.KeptCopies;
+import io.skep.control.update.StackHistory;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.LocalVolume;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.NodeWork;
+import io.skep.wire.StackUpdate.NodeWork.Copy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Lists and deletes the data that the deployments of a stack keep. */
+public final class StackCopies {
+    private static final Duration DELETE_TIMEOUT = Duration.ofSeconds(30);
+
+    private final ClusterState state;
+    private final StackHistory history;
+    private final List<Inventory> inventories;
+
+    /** @param setAside whether to ask the nodes for the volumes that restores have left, which may be gone by now */
+    public StackCopies(ClusterProvider clusterProvider, ClusterState state, StackHistory history, boolean setAside)
+            throws InterruptedException {
+        this.state = state;
+        this.history = history;
+        Set<String> names = new TreeSet<>();
+        Set<String> nodeIds = new TreeSet<>();
+        for (StackUpdate update : history.entries()) {
+            if (setAside && !update.getKeptSuffix().isEmpty()) {
+                update.getNodesList().forEach(work -> nodeIds.add(work.getNodeId()));
+                for (String name : update.getVolumesList()) {
+                    names.add(KeptCopies.keptName(update, name));
+                    Stream.ofNullable(state.volumes().get(name)).forEach(volume -> nodeIds.add(volume.getNodeId()));
+                }
+            }
+        }
+        this.inventories = names.isEmpty()
+                ? List.of()
+                : List.copyOf(new NodeVolumes(clusterProvider.cluster())
+                        .measure(
+                                nodeIds.stream()
+                                        .map(state.nodes()::get)
+                                        .filter(Objects::nonNull)
+                                        .toList(),
+                                names)
+                        .values());
+    }
+
+    /** Writes the copies, newest first, and what could not be listed. */
+    public void write(JsonOut out) {
+        List<Consumer<JsonOut>> copies = new ArrayList<>();
+        for (StackUpdate update : history.entries().reversed()) {
+            if (KeptCopies.isRestorable(state, update)) {
+                copies.add(item -> writeCopy(item, update));
+            }
+            for (String name : update.getKeptSuffix().isEmpty() ? List.<String>of() : update.getVolumesList()) {
+                for (Inventory inventory : inventories) {
+                    LocalVolume volume = inventory.volumes().get(KeptCopies.keptName(update, name));
+                    if (volume != null) {
+                        copies.add(item -> writeSetAside(item, update, name, volume, inventory));
+                    }
+                }
+            }
+        }
+        out.array("Copies", copies, (item, copy) -> copy.accept(item));
+        out.texts(
+                "Warnings",
+                inventories.stream()
+                        .map(Inventory::error)
+                        .filter(Objects::nonNull)
+                        .map(error -> error + "; its failed or replaced data is not listed")
+                        .toList());
+    }
+
+    private void writeCopy(JsonOut out, StackUpdate update) {
+        out.text("Name", KeptCopies.name(update));
+        out.text("Kind", "copy");
+        out.number("Deployment", update.getNumber());
+        out.number("ReturnsTo", history.replacedBy(update));
+        out.texts("Volumes", KeptCopies.volumes(update, Copy.COMPLETE));
+        out.flag("Partial", !KeptCopies.volumes(update, Copy.RESTORED).isEmpty());
+        out.number("Size", KeptCopies.bytes(update));
+        out.time("ExpiresAt", ProtoTimes.timestamp(KeptCopies.expiry(update)));
+    }
+
+    private void writeSetAside(JsonOut out, StackUpdate update, String name, LocalVolume volume, Inventory inventory) {
+        out.text("Name", volume.getName());
+        out.text("Kind", StackHistory.isRollback(update) ? "replaced" : "failed");
+        out.number("Deployment", update.getNumber());
+        out.texts("Volumes", List.of(name));
+        out.number("Size", volume.hasSizeBytes() ? volume.getSizeBytes() : -1);
+        if (KeptCopies.failedData(state, update).stream()
+                .anyMatch(work -> work.getNodeId().equals(inventory.node().getId()))) {
+            out.time("ExpiresAt", ProtoTimes.timestamp(KeptCopies.expiry(update)));
+        }
+    }
+
+    /**
+     * Deletes the copy with a name, and waits for its nodes.
+     *
+     * @param warnings gets what is still pending
+     * @return false if no copy has that name
+     */
+    static boolean remove(ClusterProvider clusterProvider, ClusterState state, String name, List<String> warnings)
+            throws InterruptedException {
+        StackUpdate update = state.stackUpdates().values().stream()
+                .filter(each -> KeptCopies.exists(each) && KeptCopies.name(each).equals(name))
+                .findFirst()
+                .orElse(null);
+        if (update == null) {
+            return false;
+        }
+        clusterProvider.execute(command -> command.getChangeStackUpdateBuilder()
+                .setStack(update.getStack())
+                .setDeleteCopy(update.getNumber()));
+        ClusterState latest = clusterProvider
+                .cluster()
+                .awaitLocalState(
+                        each -> pending(each, update)
+                                .map(each.nodes()::get)
+                                .allMatch(node -> node == null || NodeVolumes.unreachable(node) != null),
+                        DELETE_TIMEOUT);
+        pending(latest, update)
+                .forEach(nodeId -> warnings.add("node " + VolumeRecords.nodeName(latest, nodeId)
+                        + " has not deleted its part of " + name + " yet; it does so as soon as it can"));
+        return true;
+    }
+
+    private static Stream<String> pending(ClusterState state, StackUpdate update) {
+        return Stream.ofNullable(state.stackUpdates().get(update.getId()))
+                .flatMap(each -> each.getNodesList().stream())
+                .map(NodeWork::getNodeId);
+    }
+}

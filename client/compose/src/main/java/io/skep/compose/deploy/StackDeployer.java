@@ -106,7 +106,7 @@ public final class StackDeployer {
         plan.uploads().send(api, progress);
         PlannedObjects objects = new PlannedObjects(api, plan, progress);
         DirectDeployer direct = new DirectDeployer(api, plan, objects, progress);
-        if (!upgraded || changes) {
+        if (!upgraded) {
             direct.saveRecord();
         }
         objects.store();
@@ -195,7 +195,9 @@ public final class StackDeployer {
                                 .map(step -> Map.of("Spec", objects.spec(step), "RegistryAuth", step.registryAuth()))
                                 .toList()));
         if (upgraded) {
-            request.put("Objects", Map.of("Created", objects.createdIds()));
+            request.put(
+                    "Objects",
+                    Map.of("Created", objects.createdIds(), "Replaced", RollbackRecord.ids(api, plan.name())));
         }
         if (!submission.safe()) {
             request.put("Plain", true);

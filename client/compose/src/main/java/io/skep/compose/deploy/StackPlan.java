@@ -5,14 +5,12 @@ import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /**
  * The steps that bring a stack in line with its files. A manager has accepted them in a dry run.
  *
  * @param removals the services to prune
- * @param earlierTasks the IDs of the stack's tasks that were running or had ended before the deployment
  */
 public record StackPlan(
         String name,
@@ -20,7 +18,6 @@ public record StackPlan(
         List<NetworkStep> networks,
         List<DataStep> data,
         List<ServiceStep> services,
-        Set<String> earlierTasks,
         FileUploads uploads,
         List<LeftData> leftData) {
     /**

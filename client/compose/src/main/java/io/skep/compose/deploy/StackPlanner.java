@@ -157,19 +157,12 @@ public final class StackPlanner {
             DeployedService current = deployed.get(candidate.service().name());
             services.add(current == null ? creation(candidate) : update(candidate, current, results.get(i), data));
         }
-        Set<String> earlierTasks = deployed.values().stream()
-                .flatMap(service -> service.tasks().stream())
-                .filter(task -> DeployedService.hasEnded(task)
-                        || DeployedService.state(task).equals("running"))
-                .map(task -> task.text("ID"))
-                .collect(Collectors.toSet());
         return new StackPlan(
                 stack.name(),
                 removals,
                 networks,
                 List.copyOf(data.values()),
                 services,
-                earlierTasks,
                 files.uploads(),
                 DataWarnings.report(stack, dryRun, diagnostics));
     }

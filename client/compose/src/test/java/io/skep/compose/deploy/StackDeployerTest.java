@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,9 +143,9 @@ class StackDeployerTest {
 
         deploy(false);
 
-        assertThat(daemon.changes()).endsWith("POST /networks/create", "POST /secrets/create", "POST " + SUBMIT);
+        assertThat(daemon.changes()).containsExactly("POST /networks/create", "POST /secrets/create", "POST " + SUBMIT);
         assertThat(daemon.received(SUBMIT).flag("Plain")).isTrue();
-        assertJson(daemon.received(SUBMIT).at("Objects"), "{Created: [network, created]}");
+        assertJson(daemon.received(SUBMIT).at("Objects"), "{Created: [network, created], Replaced: [r1]}");
         assertThat(lines)
                 .containsExactly(
                         "Creating network app_default",
@@ -243,7 +242,7 @@ class StackDeployerTest {
         FileUploads none = new FileUploads("app", List.of(), () -> now);
 
         deployer.deploy(
-                new StackPlan("app", List.of(), List.of(), List.of(), List.of(), Set.of(), none, List.of()),
+                new StackPlan("app", List.of(), List.of(), List.of(), List.of(), none, List.of()),
                 new Submission(true, "", ""),
                 waiting(true));
 

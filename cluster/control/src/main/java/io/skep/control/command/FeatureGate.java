@@ -23,6 +23,7 @@ import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
+import io.skep.wire.GitSource;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
 import io.skep.wire.NodePolicy;
@@ -160,7 +161,7 @@ public final class FeatureGate {
             case UPDATE_NOTIFICATIONS -> of(command.getUpdateNotifications());
             case CHANGE_STACK_UPDATE -> of(command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
-            case UPDATE_FOLLOWED_STACKS -> new Feature("deployment from git", FeatureLevel.APPLICATIONS);
+            case UPDATE_FOLLOWED_STACKS -> of(command.getUpdateFollowedStacks().getFollow().getSettings().getSource());
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null, _ -> true);
             case UPDATE_SERVICE ->
@@ -241,6 +242,12 @@ public final class FeatureGate {
             case DISCORD, SLACK, TELEGRAM, GOTIFY, UNRECOGNIZED ->
                 new Feature("the channel type " + type.name().toLowerCase(Locale.ROOT), FeatureLevel.OBSERVED_APPS);
         };
+    }
+
+    private static Feature of(GitSource source) {
+        return source.getUrl().startsWith("http://")
+                ? new Feature("a repository at an http:// URL", FeatureLevel.OBSERVED_APPS)
+                : new Feature("deployment from git", FeatureLevel.APPLICATIONS);
     }
 
     private static Feature of(RotateData change) {

@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.control.follow.FollowedStacks;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.notification.NotificationOutbox;
@@ -79,6 +80,9 @@ public final class UpdateRecords {
     }
 
     private static void announce(Transaction transaction, Instant now, StackUpdate update) {
+        if (FollowedStacks.isRetried(transaction.state(), update)) {
+            return;
+        }
         boolean succeeded = update.getPhase() == Phase.SUCCEEDED;
         // The terminal that follows a plain deployment shows its failure, and findings report a version that stays.
         boolean unnoticed = !update.getRequest().getPlain()

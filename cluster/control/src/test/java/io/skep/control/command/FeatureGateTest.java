@@ -207,6 +207,21 @@ class FeatureGateTest {
     }
 
     @Test
+    void aRepositoryOverPlainHttpNeedsLevelSix() {
+        upgrade("elm", 5);
+        upgrade("ash", 6);
+        Command.Builder follow = Command.newBuilder();
+        follow.getUpdateFollowedStacksBuilder()
+                .getFollowBuilder()
+                .getSettingsBuilder()
+                .getSourceBuilder()
+                .setUrl("http://nas.test:3000/home/shop");
+
+        assertThatThrownBy(() -> leader.run(follow))
+                .hasMessageStartingWith("a repository at an http:// URL needs feature level 6 on all managers");
+    }
+
+    @Test
     void newKindsOfGrantNeedLevelThree() {
         Command.Builder grant = Command.newBuilder()
                 .setUpdateAccess(UpdateAccess.newBuilder()

@@ -137,7 +137,8 @@ final class StackRemoveCommand implements Callable<Integer> {
     private void reportRemoved(StackApi api, String name) throws IOException {
         output.print("Stack " + name + " is removed.");
         if (api.find(new FollowedStackClient(api, name).path()).has("URL")) {
-            output.print("The next commit that changes it deploys it again, unless you run: skep stack unfollow " + name);
+            output.print(
+                    "The next commit that changes it deploys it again, unless you run: skep stack unfollow " + name);
         }
     }
 }

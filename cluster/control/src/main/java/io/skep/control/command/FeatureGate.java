@@ -161,7 +161,8 @@ public final class FeatureGate {
             case UPDATE_NOTIFICATIONS -> of(command.getUpdateNotifications());
             case CHANGE_STACK_UPDATE -> of(command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
-            case UPDATE_FOLLOWED_STACKS -> of(command.getUpdateFollowedStacks().getFollow().getSettings().getSource());
+            case UPDATE_FOLLOWED_STACKS ->
+                of(command.getUpdateFollowedStacks().getFollow().getSettings().getSource());
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null, _ -> true);
             case UPDATE_SERVICE ->

@@ -51,7 +51,7 @@ final class OrdersStack implements AutoCloseable {
                 .expect();
         Shell.run("git", "clone", clone + ".git", clone.toString()).expect();
         Shell.run("cp", "-r", DATA + "/app", clone.toString()).expect();
-        String commit = commit(1, false);
+        String commit = commit(1, "");
         LabHost manager = cluster.manager();
         manager.skep("stack", "follow", "-d", "--interval=1h", "orders", "file://" + clone + ".git")
                 .expect();
@@ -81,22 +81,53 @@ final class OrdersStack implements AutoCloseable {
 
     /** Pushes a version, calls the webhook, and returns the commit. */
     String push(int version, boolean withBadMigration) throws IOException {
-        String commit = commit(version, withBadMigration);
+        return announce(commit(version, withBadMigration ? "migration.yaml" : ""));
+    }
+
+    /** Pushes a version that becomes healthy, and deletes all orders but the first three. */
+    String pushCleanup(int version) throws IOException {
+        return announce(commit(version, "cleanup.yaml"));
+    }
+
+    /** Pushes the revert of the last commit. */
+    String pushRevert() {
+        git("revert", "--no-commit", "HEAD");
+        return announce(commitAll("Revert"));
+    }
+
+    /** Pushes another file of the repository. */
+    String pushFile(String path, String text) throws IOException {
+        Files.createDirectories(clone.resolve(path).getParent());
+        Files.writeString(clone.resolve(path), text);
+        return announce(commitAll("Change " + path));
+    }
+
+    Path repository() {
+        return Path.of(clone + ".git");
+    }
+
+    LabTlsRegistry registry() {
+        return registry;
+    }
+
+    private String announce(String commit) {
         cluster.awaitResponse(node.address(), SITE + webhookPath, "202", "-d{}", "-w%{http_code}");
         return commit;
     }
 
-    private String commit(int version, boolean withBadMigration) throws IOException {
+    private String commit(int version, String jobFile) throws IOException {
         String compose = Files.readString(DATA.resolve("compose.yaml"));
         Files.writeString(
                 clone.resolve("compose.yaml"),
-                withBadMigration
-                        ? compose.replace("services:\n", Files.readString(DATA.resolve("migration.yaml")))
-                        : compose);
+                jobFile.isEmpty() ? compose : compose.replace("services:\n", Files.readString(DATA.resolve(jobFile))));
         Files.writeString(
                 clone.resolve(".env"), "IMAGE=" + registry.address() + "/orders:1\nVERSION=" + version + "\n");
+        return commitAll("Version " + version);
+    }
+
+    private String commitAll(String message) {
         git("add", "--force", ".");
-        git("-c", "user.name=test", "-c", "user.email=test@example.test", "commit", "-m", "Version " + version);
+        git("-c", "user.name=test", "-c", "user.email=test@example.test", "commit", "-m", message);
         git("push", "origin", "HEAD:main");
         return git("rev-parse", "HEAD");
     }

@@ -11,6 +11,7 @@ import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.FollowFindings;
 import io.skep.control.explain.ImageUpdateFindings;
 import io.skep.control.explain.ProxyStatus;
+import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
@@ -64,6 +65,7 @@ public final class ClusterFindings {
             }
         }
         findings.addAll(ofFeatures(state, state, true, now));
+        findings.replaceAll(new RecentDeployments(state, state, now)::addTo);
         return findings;
     }
 

@@ -250,9 +250,11 @@ final class EngineController implements TaskController {
         boolean pinned = !changed.getVolumeClaimsList().equals(task.getVolumeClaimsList());
         task = changed;
         if (pinned && container != null) {
-            Thread.ofVirtual()
-                    .name("task-mark-" + taskId)
-                    .start(() -> executor.volumes().markRunning(changed));
+            Thread.ofVirtual().name("task-mark-" + taskId).start(() -> {
+                executor.volumes().markRunning(changed);
+                // A safe update waits until an anonymous volume has its new name.
+                statusListener.run();
+            });
         }
     }
 

@@ -47,7 +47,8 @@ final class ImageVolumes {
      *
      * @param deployed the service's spec in the cluster; empty for a new one
      */
-    Map<String, Object> addTo(Map<String, Object> spec, JsonView deployed, ComposeNode origin) throws IOException {
+    Map<String, Object> addTo(Map<String, Object> given, JsonView deployed, ComposeNode origin) throws IOException {
+        Map<String, Object> spec = withListedVolumes(given, deployed);
         JsonView wanted = new JsonView(spec);
         Set<String> earlier = mounts(deployed).stream()
                 .filter(mount -> isAnonymous(mount) && labels(mount).equals(Map.of(StackModel.NAMESPACE, stack)))
@@ -67,8 +68,8 @@ final class ImageVolumes {
                         : declaredBy(image, origin).orElse(List.copyOf(earlier)));
         Stream.of(SkepLabel.BACKUP_DISPOSABLE, SkepLabel.BACKUP_MOUNTS)
                 .filter(label -> label == SkepLabel.BACKUP_DISPOSABLE || !deployed.has())
-                .flatMap(label -> MountLabels.entries(wanted.texts("Labels"), label.key()).stream())
-                .forEach(path -> targets.remove(MountLabels.normalized(path.strip())));
+                .flatMap(label -> paths(wanted, label).stream())
+                .forEach(targets::remove);
         List<Object> mounts = new ArrayList<>();
         for (JsonView mount : mounts(wanted)) {
             // Listing a path that is kept already restarts nothing.
@@ -102,6 +103,33 @@ final class ImageVolumes {
                         MountLabels.KEEP,
                         "Labels",
                         SkepLabel.VOLUMES.key());
+    }
+
+    /**
+     * A safe update keeps the volumes of an older service by listing them in a label that the file does not have. They
+     * stay listed until the file mounts something else there, or declares them disposable.
+     */
+    private static Map<String, Object> withListedVolumes(Map<String, Object> spec, JsonView deployed) {
+        JsonView wanted = new JsonView(spec);
+        String key = SkepLabel.BACKUP_MOUNTS.key();
+        List<String> listed = new ArrayList<>(paths(deployed, SkepLabel.BACKUP_MOUNTS));
+        listed.removeAll(paths(wanted, SkepLabel.BACKUP_MOUNTS));
+        listed.removeAll(paths(wanted, SkepLabel.BACKUP_DISPOSABLE));
+        Stream.concat(mounts(deployed).stream(), mounts(wanted).stream())
+                .forEach(mount -> listed.remove(target(mount)));
+        if (listed.isEmpty() || !DeployedService.mode(wanted).matches("Replicated|")) {
+            return spec;
+        }
+        String own = wanted.texts("Labels").getOrDefault(key, "");
+        return SpecEdits.with(spec, (own.isBlank() ? "" : own + ",") + String.join(",", listed), "Labels", key);
+    }
+
+    private static List<String> paths(JsonView spec, SkepLabel label) {
+        return MountLabels.entries(spec.texts("Labels"), label.key()).stream()
+                .filter(path -> !path.isBlank())
+                .map(path -> MountLabels.normalized(path.strip()))
+                .distinct()
+                .toList();
     }
 
     /** Returns nothing if the manager cannot get the image, or is of a release that cannot tell. */

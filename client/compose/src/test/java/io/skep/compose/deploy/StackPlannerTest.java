@@ -206,6 +206,26 @@ class StackPlannerTest {
                 .containsExactly("AA==");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            `` | /a,/data
+            deploy: {labels: {io.skep.backup.mounts: "/a"}} | /a,/data
+            deploy: {labels: {io.skep.backup.mounts: "/data/"}} | /data/,/a
+            deploy: {labels: {io.skep.backup.disposable: /a}} | /data
+            volumes: ["/srv:/data"] | /a
+            """)
+    void theVolumesOfAnImageStayListedForBackup(String keys, String expected) throws Exception {
+        daemon.respond("/services", """
+                [{ID: id, Spec: {Name: app_web, Labels: {io.skep.backup.mounts: "/a,/bind,/data"}, Mode: {Replicated: {}},
+                  TaskTemplate: {ContainerSpec: {Mounts: [{Type: bind, Source: /srv, Target: /bind}]}}}}]
+                """);
+
+        StackPlan plan = plan("services: {web: {image: nginx, " + keys + "}}");
+
+        assertThat(new JsonView(plan.services().getFirst().spec()).text("Labels", "io.skep.backup.mounts"))
+                .isEqualTo(expected);
+    }
+
     private void deployed(String mode, String taskTemplate, String updateState) throws YamlException {
         daemon.respond("/services", """
                 [{ID: id, UpdateStatus: {State: %s},

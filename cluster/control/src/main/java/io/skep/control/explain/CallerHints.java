@@ -2,11 +2,13 @@ package io.skep.control.explain;
 
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
+import io.skep.control.access.StackUpdatePolicy;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Command;
 import io.skep.wire.Service;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Replaces the hints whose command a caller may not run. A command that is not listed here needs the admin role. */
@@ -15,6 +17,7 @@ public final class CallerHints {
             "(docker service (logs|ps|inspect)|skep (why|status|proxy status|job logs|stack following|volume (ls|inspect)))( .*)?");
     private static final Pattern CHANGES_SERVICE =
             Pattern.compile("(docker service (update|rollback)|skep job run) .*");
+    private static final Pattern ROLLS_BACK = Pattern.compile("skep stack rollback (\\S+)( .*)?");
 
     private CallerHints() {}
 
@@ -25,14 +28,19 @@ public final class CallerHints {
         }
         boolean forOperator = hint.command()
                 .lines()
-                .allMatch(line -> CHANGES_SERVICE.matcher(line).matches()
-                        && roleForService(state, rights, line).getNumber() < Role.OPERATOR_VALUE);
+                .allMatch(line -> ROLLS_BACK.matcher(line).matches()
+                        || (CHANGES_SERVICE.matcher(line).matches()
+                                && roleForService(state, rights, line).getNumber() < Role.OPERATOR_VALUE));
         return new Hint("ask " + (forOperator ? "an operator" : "an administrator") + ": " + hint.text(), "");
     }
 
     private static boolean mayRun(ClusterState state, CallerPermissions rights, String command) {
         if (command.startsWith("skep stack sync ")) {
             return rights.roleForStack(lastWord(command)).getNumber() >= Role.OPERATOR_VALUE;
+        }
+        Matcher rollback = ROLLS_BACK.matcher(command);
+        if (rollback.matches()) {
+            return StackUpdatePolicy.denial(state, rights, rollback.group(1)) == null;
         }
         if (!CHANGES_SERVICE.matcher(command).matches()) {
             return READS.matcher(command).matches();

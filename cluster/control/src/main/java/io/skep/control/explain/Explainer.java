@@ -7,6 +7,7 @@ import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
@@ -46,6 +47,7 @@ public final class Explainer {
     private final Scheduler scheduler;
     private final TaskExplainer taskExplainer;
     private final VolumeExplainer volumeExplainer;
+    private final RecentDeployments deployments;
 
     /**
      * Creates an explainer for one snapshot of the state.
@@ -57,6 +59,7 @@ public final class Explainer {
         this.state = state;
         this.visible = seen;
         this.now = now;
+        this.deployments = new RecentDeployments(state, seen, now);
         this.slots = new Slots(state, new NoIds());
         this.scheduler = new Scheduler(state, now);
         this.volumeExplainer = new VolumeExplainer(state, seen, scheduler);
@@ -125,14 +128,27 @@ public final class Explainer {
             new ProxyStatus(state, visible, now).explain(service, findings);
         }
         int conditions = addConditions(service, newest, findings);
+        ServiceHealth health = ServiceHealth.of(state, service, now);
+        addDeployment(service, health, findings);
         return new Explanation(
                 "service",
                 service.getId(),
                 DisplayFormat.serviceName(service),
-                summary(service, running, done, newest.size())
-                        + ServiceHealth.of(state, service, now).describeOutages()
-                        + conditionCount(conditions),
+                summary(service, running, done, newest.size()) + health.describeOutages() + conditionCount(conditions),
                 findings.list());
+    }
+
+    private void addDeployment(Service service, ServiceHealth health, FindingCollector findings) {
+        UpdateState update = service.getUpdateStatus().getState();
+        if (health.state() != ServiceHealth.State.HEALTHY
+                || update == UpdateState.PAUSED
+                || update == UpdateState.ROLLBACK_PAUSED
+                || state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> TaskExplainer.failed(task)
+                                && task.getSpecVersion().equals(service.getSpecVersion()))) {
+            String stack = StackUpdates.stackOf(service);
+            deployments.of(stack).ifPresent(deployment -> findings.add(StackUpdates.title(stack), deployment));
+        }
     }
 
     /** Adds the node conditions that may keep a service from working, and returns their number. */
@@ -301,6 +317,9 @@ public final class Explainer {
         }
         if (service != null && !TaskStates.isTerminal(task)) {
             summary += conditionCount(addConditions(service, List.of(task), findings));
+        }
+        if (service != null) {
+            addDeployment(service, ServiceHealth.of(state, service, now), findings);
         }
         return new Explanation("task", task.getId(), name, summary, findings.list());
     }

@@ -5,6 +5,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.wire.Annotations;
 import io.skep.wire.HealthConfig;
 import io.skep.wire.Node;
+import io.skep.wire.RestartPolicy;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -59,6 +60,14 @@ public final class ComposeBehaviour {
                 && !isServer(task)
                 && TaskStates.statusTime(task)
                         .isBefore(TaskStates.createdAt(task).plus(SETUP_MAX));
+    }
+
+    /** Returns whether a task has exited with 0 for good: by its restart policy, or as a setup service. */
+    public static boolean hasFinished(Service service, Task task) {
+        return task.getSpec().hasRestart()
+                ? task.getStatus().getState() == TaskState.COMPLETE
+                        && task.getSpec().getRestart().getCondition() != RestartPolicy.RestartCondition.ANY
+                : hasFinishedSetup(service, task);
     }
 
     private static boolean isServer(Task task) {

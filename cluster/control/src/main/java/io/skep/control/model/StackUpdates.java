@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Queries about deployments. A service without a stack counts as a stack of its own, named "service:NAME". */
 public final class StackUpdates {
+    /** A deployment fails when the tasks of one slot have failed this often. */
+    public static final int CRASHES_MAX = 3;
+
     private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final String SINGLE_SERVICE = "service:";
 
@@ -55,6 +58,12 @@ public final class StackUpdates {
 
     public static boolean isActive(ClusterState state, String stack) {
         return active(state, stack) != null;
+    }
+
+    /** Returns whether a deployment has changed a service, and has yet to decide whether that stays. */
+    public static boolean isOnTrial(StackUpdate update, Service service) {
+        return update.getPhase() == Phase.STARTING
+                && update.getAppliedList().contains(DisplayFormat.serviceName(service));
     }
 
     /** Returns whether the tasks of a stack that start now must take no requests from outside it. */

@@ -4,6 +4,7 @@ import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
+import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -134,10 +135,11 @@ public final class StartOrder implements Loop {
         boolean ordered = !Dependency.of(service).isEmpty();
         DependencyCheck dependencies = new DependencyCheck(state, task -> {
             boolean current = liveness.isStatusCurrent(state, task, now);
-            if (!current) {
+            boolean usable = current && !DependencyStartup.mustAwait(state, service, task, now);
+            if (!usable) {
                 rechecks.putIfEarlier(service.getId(), now.plus(RECHECK));
             }
-            return current;
+            return usable;
         });
         String reason = StackUpdates.holdsTasks(state, service)
                 ? "waiting for a safe update to copy or restore the data"

@@ -2,6 +2,7 @@ package io.skep.control.orchestrator;
 
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.Loop;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -9,6 +10,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
@@ -32,11 +34,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Some tasks are kept regardless of the limit, because other decisions depend on them. A terminated task that may
  * not be restarted occupies its slot; without it the slot would look empty or not yet updated. The predecessor of a
  * waiting replacement determines the restart delay. Where restart attempts are limited, the terminated tasks determine
- * how many are left.
+ * how many are left. A deployment counts the failures of its stack's tasks.
  */
 public final class TaskReaper implements Loop {
     static final Duration BATCH_DELAY = Duration.ofMillis(250);
     static final int BATCH_MAX = 1000;
+    private static final int JUDGED_MIN = StackUpdates.CRASHES_MAX + 1;
 
     private final Slots slots;
     private final RestartSupervisor restarts;
@@ -73,6 +76,11 @@ public final class TaskReaper implements Loop {
                         || (after.hasSchedule() && !before.getJobStatus().equals(after.getJobStatus()))
                         || !before.getUpdateStatus().equals(after.getUpdateStatus()))) {
             dirty.addAll(slots.of(after.getId()));
+        }
+        if (event.before() instanceof StackUpdate before
+                && !before.hasFinishedAt()
+                && !StackUpdates.isActive(state, before.getStack())) {
+            StackUpdates.services(state, before.getStack()).forEach(service -> dirty.addAll(slots.of(service.getId())));
         }
         Event<Cluster> cluster = event.as(Kind.CLUSTER);
         if (cluster != null && cluster.after() != null && cluster.before() != null) {
@@ -153,7 +161,7 @@ public final class TaskReaper implements Loop {
             SlotKey key = keys.next();
             keys.remove();
             Service service = transaction.state().services().get(key.serviceId());
-            long limit = service == null ? -1 : limit(service, cluster);
+            long limit = service == null ? -1 : limit(transaction.state(), service, cluster);
             if (service != null && service.hasSchedule()) {
                 trimRuns(transaction, service, key, limit);
             } else if (service != null && limit >= 0 && slots.size(key) > limit) {
@@ -251,9 +259,10 @@ public final class TaskReaper implements Loop {
     }
 
     /** Returns how many tasks of a slot are kept, or a negative number for all. */
-    private static long limit(Service service, Cluster cluster) {
+    private static long limit(ClusterState state, Service service, Cluster cluster) {
         long attempts = service.getSpec().getTask().getRestart().getMaxAttempts();
-        return attempts > 0 ? attempts + 1 : historyLimit(cluster);
+        long limit = attempts > 0 ? attempts + 1 : historyLimit(cluster);
+        return limit >= 0 && limit < JUDGED_MIN && StackUpdates.active(state, service) != null ? JUDGED_MIN : limit;
     }
 
     private static long historyLimit(Cluster cluster) {

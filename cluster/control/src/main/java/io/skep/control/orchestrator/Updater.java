@@ -1,5 +1,7 @@
 package io.skep.control.orchestrator;
 
+import io.skep.control.dependency.DependencyStartup;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Lookups;
@@ -181,7 +183,7 @@ public final class Updater implements Loop {
             return;
         }
         Run run = runs.get(task.object().getServiceId());
-        if (run != null && run.observe(task)) {
+        if (run != null && run.observe(task, state)) {
             servicesToAdvance.add(task.object().getServiceId());
         }
         Task after = task.after();
@@ -260,6 +262,14 @@ public final class Updater implements Loop {
                 TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
             }
         }
+    }
+
+    /** Returns whether a new task has ended for a reason that says nothing against its version. */
+    private static boolean isExcused(ClusterState state, Task ended, Instant now) {
+        Service service = state.services().get(ended.getServiceId());
+        return service != null
+                && ((ComposeBehaviour.appliesTo(service) && ComposeBehaviour.hasFinished(service, ended))
+                        || DependencyStartup.excuses(state, service, ended, now));
     }
 
     private static boolean isRunnable(Task task) {
@@ -404,7 +414,7 @@ public final class Updater implements Loop {
                         && attempt
                         && !TaskStates.createdAt(newest).isBefore(startedAt)
                         && !TaskFreshness.isDirty(state, service, newest)) {
-                    resume(now, key, newest);
+                    resume(state, now, key, newest);
                 }
             }
         }
@@ -429,7 +439,7 @@ public final class Updater implements Loop {
             });
         }
 
-        private void resume(Instant now, SlotKey key, Task task) {
+        private void resume(ClusterState state, Instant now, SlotKey key, Task task) {
             updated.put(task.getId(), Instant.MAX);
             Instant changedAt = TaskStates.statusTime(task);
             if (task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
@@ -444,13 +454,14 @@ public final class Updater implements Loop {
                     pausesUntil.add(changedAt.plus(pause));
                 }
             } else if (TaskStates.terminatedOnItsOwn(task)
-                    && !changedAt.isAfter(TaskStates.createdAt(task).plus(monitor))) {
+                    && !changedAt.isAfter(TaskStates.createdAt(task).plus(monitor))
+                    && !isExcused(state, task, now)) {
                 failures.add(task.getId());
             }
         }
 
         /** Observes a task change; returns whether it affects this update. */
-        boolean observe(Event<Task> event) {
+        boolean observe(Event<Task> event, ClusterState state) {
             String id = event.id();
             boolean matters = inHand.containsKey(id);
             if (matters) {
@@ -469,7 +480,8 @@ public final class Updater implements Loop {
             } else if (TaskStates.terminatedOnItsOwn(after)
                     && !TaskStates.isTerminal(before)
                     && isRunnable(before)
-                    && (runsSince.equals(Instant.MAX) || !at.isAfter(runsSince.plus(monitor)))) {
+                    && (runsSince.equals(Instant.MAX) || !at.isAfter(runsSince.plus(monitor)))
+                    && !isExcused(state, after, at)) {
                 failures.add(id);
                 return true;
             }

@@ -1,229 +1,291 @@
 package io.skep.control.update;
 
-import io.skep.control.job.RunProgress;
-import io.skep.control.model.Constraints;
-import io.skep.control.model.PlatformMatcher;
+import io.skep.control.dependency.DependencyCheck;
+import io.skep.control.dependency.DependencyStartup;
+import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.HealthChecks;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.orchestrator.TaskFreshness;
-import io.skep.control.orchestrator.Updater;
+import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.VolumeRenames;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.JobRun;
-import io.skep.wire.Node;
-import io.skep.wire.NodeSpec;
-import io.skep.wire.Placement;
-import io.skep.wire.RestartPolicy;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
-import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.UpdateConfig;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.BinaryOperator;
+import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Judges whether the services of a stack have become healthy, or never will. */
+/**
+ * The verdict on a deployment: whether the services of a stack are good, or never will be.
+ *
+ * <p>A service is good when its job has completed, or when all its tasks have passed their health checks and listen on
+ * the {@linkplain io.skep.control.model.ExpectedPorts expected ports}. A missing port never ends the wait early,
+ * because the task may be migrating its data.
+ */
 final class StackHealth {
-    private static final int CRASHES_MAX = 3;
     private static final int ERROR_LENGTH_MAX = 500;
-    private static final Duration UNCHANGED_MONITOR = Duration.ofSeconds(1);
-    private static final Duration UNSCHEDULABLE_MAX = Duration.ofMinutes(1);
+    private static final Duration UNSCHEDULABLE_MAX = Duration.ofSeconds(30);
+
+    /** Giving up costs a restore. */
+    private static final Duration UNSCHEDULABLE_WITH_COPY_MAX = Duration.ofMinutes(1);
+
+    private static final Duration PORTS_NAMED_AFTER = Duration.ofSeconds(10);
+    private static final Duration EXTENSION_MAX = Duration.ofHours(24);
 
     /**
-     * Why a service is not healthy.
+     * Why a service is not good.
      *
      * @param fatal whether waiting is pointless
-     * @param taskId empty if no task has failed
+     * @param taskId the task whose log may show the cause, or empty
      */
     record Problem(boolean fatal, String service, String text, String taskId) {}
 
     private final ClusterState state;
     private final StackUpdate update;
     private final Instant now;
+    private final Instant electedAt;
     private final Predicate<Task> isStatusCurrent;
+    private final Map<String, ServiceVerdict> verdicts = new HashMap<>();
 
-    StackHealth(ClusterState state, StackUpdate update, Instant now, Predicate<Task> isStatusCurrent) {
+    /** @param electedAt a new leader waits again for nodes to take a task */
+    StackHealth(
+            ClusterState state, StackUpdate update, Instant now, Instant electedAt, Predicate<Task> isStatusCurrent) {
         this.state = state;
         this.update = update;
         this.now = now;
+        this.electedAt = electedAt;
         this.isStatusCurrent = isStatusCurrent;
     }
 
-    /** Returns the most telling problem of these services, or null if all are healthy. */
-    @Nullable
-    Problem problem(List<Service> services) {
-        List<Service> unhealthy = new ArrayList<>();
-        Instant began = ProtoTimes.instant(update.getSince());
-        // A service may crash until one that it needs has started, so only later crashes count.
-        Instant progress = began;
-        for (Service service : services) {
-            if (isHealthy(service)) {
-                for (Task task : newest(service)) {
-                    progress = TaskStates.statusTime(task).isAfter(progress) ? TaskStates.statusTime(task) : progress;
-                }
-            } else {
-                unhealthy.add(service);
-                progress = crashes(service, began).isEmpty() && isStarting(service) ? Instant.MAX : progress;
-            }
-        }
-        Instant countedSince = progress;
-        return unhealthy.stream()
-                .sorted(Comparator.comparing(service -> newest(service).stream().anyMatch(Task::getHeld)))
-                .map(service -> problem(service, countedSince))
-                .min(Comparator.comparing((Problem problem) -> !problem.fatal())
-                        .thenComparing(problem -> problem.taskId().isEmpty()))
-                .orElse(null);
-    }
-
-    private boolean isStarting(Service service) {
-        return newest(service).stream().anyMatch(task -> !TaskStates.isStopped(state, task));
+    private ServiceVerdict verdict(Service service) {
+        return verdicts.computeIfAbsent(
+                service.getId(), _ -> new ServiceVerdict(state, update, service, now, isStatusCurrent));
     }
 
     /** Returns whether each task runs or has completed, however briefly. */
     boolean isUp(Service service) {
-        if (TaskStates.isJob(service)) {
-            return service.hasSchedule() || RunProgress.of(state, service).state() == JobRun.State.SUCCEEDED;
-        }
-        List<Task> tasks = newest(service);
-        return tasks.size() >= service.getSpec().getReplicated().getReplicas()
-                && tasks.stream().allMatch(task -> TaskStates.isServing(task) || hasCompleted(task));
+        return verdict(service).isUp();
     }
 
     boolean isHealthy(Service service) {
-        // While a service is updating, its own failure action could still roll it back without its data.
-        return isUp(service)
-                && !hasFailedUpdate(service)
-                && service.getUpdateStatus().getState() != UpdateState.UPDATING
-                && (TaskStates.isJob(service) || newest(service).stream().allMatch(task -> isVerified(service, task)));
+        return verdict(service).isGood();
     }
 
-    private boolean isVerified(Service service, Task task) {
-        return !TaskFreshness.isDirty(state, service, task)
-                && (hasCompleted(task)
-                        || (isStatusCurrent.test(task)
-                                && !TaskStates.statusTime(task)
-                                        .plus(monitor(service))
-                                        .isAfter(now)));
+    /** Returns the ports that are still closed although a service's task has run for a while, or an empty string. */
+    String awaitedPorts(Service service) {
+        ServiceVerdict verdict = verdict(service);
+        return verdict.withoutPorts()
+                .filter(task ->
+                        TaskStates.statusTime(task).plus(PORTS_NAMED_AFTER).isBefore(now))
+                .map(verdict.ports()::listMissing)
+                .orElse("");
     }
 
-    /** A task with a health check runs only once that has passed. Any other has to stay up for a while. */
-    private Duration monitor(Service service) {
-        List<String> test =
-                service.getSpec().getTask().getContainer().getHealthcheck().getTestList();
-        boolean checked = !test.isEmpty() && !test.getFirst().equals("NONE");
-        if (!isOnTrial(service)) {
-            return checked ? Duration.ZERO : UNCHANGED_MONITOR;
-        }
-        return checked
-                ? ProtoTimes.duration(service.getSpec().getUpdate().getMonitor())
-                : Updater.monitorPeriod(service.getSpec().getUpdate());
+    /** Names the first service with such ports, completing "waiting for", or returns an empty string. */
+    String awaitedPorts(List<Service> services) {
+        return services.stream()
+                .filter(service -> !awaitedPorts(service).isEmpty())
+                .map(service ->
+                        "service " + DisplayFormat.serviceName(service) + " to listen on " + awaitedPorts(service))
+                .findFirst()
+                .orElse("");
     }
 
-    private boolean isOnTrial(Service service) {
-        return update.getPhase() == Phase.STARTING
-                && update.getAppliedList().contains(DisplayFormat.serviceName(service));
+    /** Returns the most telling problem of these services, or null if all are good. */
+    @Nullable
+    Problem problem(List<Service> services) {
+        record Ranked(Problem problem, boolean effect) {}
+        List<ServiceVerdict> all = services.stream().map(this::verdict).toList();
+        return all.stream()
+                .filter(verdict -> !verdict.isGood())
+                .map(verdict -> new Ranked(
+                        problem(verdict, all),
+                        DependencyStartup.direct(state, verdict.service()).stream()
+                                .anyMatch(needed -> !isHealthy(needed))))
+                .min(Comparator.comparing((Ranked each) -> !each.problem().fatal())
+                        .thenComparing(Ranked::effect)
+                        .thenComparing(each -> each.problem().taskId().isEmpty()))
+                .map(Ranked::problem)
+                .orElse(null);
     }
 
-    private boolean hasFailedUpdate(Service service) {
-        return switch (service.getUpdateStatus().getState()) {
-            case PAUSED, ROLLBACK_STARTED, ROLLBACK_PAUSED, ROLLBACK_COMPLETED -> isOnTrial(service);
-            default -> false;
-        };
-    }
-
-    private static boolean hasCompleted(Task task) {
-        return task.getStatus().getState() == TaskState.COMPLETE
-                && task.getSpec().hasRestart()
-                && task.getSpec().getRestart().getCondition() != RestartPolicy.RestartCondition.ANY;
-    }
-
-    /** Returns the deciding task of each slot. A global service has no slot on a node that takes no tasks. */
-    private List<Task> newest(Service service) {
-        Map<String, Task> newest = new TreeMap<>();
-        Comparator<Task> order = Comparator.comparing(TaskStates::isDesired)
-                .thenComparing(TaskStates::createdAt)
-                .thenComparing(Task::getId);
-        for (Task task : state.tasksOfService(service.getId())) {
-            if (task.getDesiredState() != TaskState.REMOVE) {
-                newest.merge(slot(service, task), task, BinaryOperator.maxBy(order));
-            }
-        }
-        return newest.values().stream()
-                .filter(task -> !TaskStates.isGlobal(service) || isOnEligibleNode(service, task))
-                .toList();
-    }
-
-    private boolean isOnEligibleNode(Service service, Task task) {
-        Node node = state.nodes().get(task.getNodeId());
-        Placement placement = service.getSpec().getTask().getPlacement();
-        return node != null
-                && !TaskStates.evictsTasks(node)
-                && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
-                && Constraints.match(Constraints.of(placement), node)
-                && PlatformMatcher.match(
-                        placement.getPlatformsList(), node.getDescription().getPlatform());
-    }
-
-    private static String slot(Service service, Task task) {
-        return TaskStates.isGlobal(service) ? task.getNodeId() : Long.toString(task.getSlot());
-    }
-
-    private List<Task> crashes(Service service, Instant since) {
-        return state.tasksOfService(service.getId()).stream()
-                .filter(task -> TaskStates.terminatedOnItsOwn(task)
-                        && TaskStates.statusTime(task).compareTo(since) >= 0)
-                .filter(task -> task.getStatus().getState() != TaskState.COMPLETE
-                        || !(TaskStates.isJob(service) || hasCompleted(task)))
-                .sorted(Comparator.comparing(TaskStates::statusTime).thenComparing(Task::getId))
-                .toList();
-    }
-
-    private Problem problem(Service service, Instant countedSince) {
+    private Problem problem(ServiceVerdict verdict, List<ServiceVerdict> all) {
+        Service service = verdict.service();
         String name = DisplayFormat.serviceName(service);
-        List<Task> crashes = crashes(service, ProtoTimes.instant(update.getSince()));
-        boolean failed = hasFailedUpdate(service) || hasGivenUp(service);
-        if (!crashes.isEmpty()) {
-            Task last = crashes.getLast();
-            long count = crashes(service, countedSince).stream()
-                    .filter(task -> slot(service, task).equals(slot(service, last)))
-                    .count();
-            String cause = last.getStatus().getState() == TaskState.COMPLETE ? "it exited with 0" : error(last);
-            return new Problem(failed || count >= CRASHES_MAX, name, "failed: " + cause, last.getId());
+        Optional<Task> failure = verdict.lastFailure();
+        Optional<Task> waiting = verdict.waiting();
+        Optional<Task> withoutPorts = verdict.withoutPorts();
+        boolean ended = verdict.hasFailedUpdate() || verdict.hasGivenUp();
+        boolean failed = ended || (failure.isPresent() && keepsFailing(verdict, failure.get(), all));
+        // Without a copy, turning back could cut off another service in the middle of its migration.
+        boolean fatal = failed
+                && (update.getProtectsData()
+                        || update.getPhase() != Phase.STARTING
+                        || !othersReadyAt(service, all).equals(Instant.MAX));
+        if (withoutPorts.isPresent() && !failed) {
+            return new Problem(
+                    false,
+                    name,
+                    verdict.ports().describe(withoutPorts.get()),
+                    withoutPorts.get().getId());
         }
-        for (Task task : newest(service)) {
-            if (!error(task).isEmpty()) {
-                boolean stuck = task.getStatus().getState() == TaskState.PENDING
-                        && !task.getHeld()
-                        && state.tasksOfService(service.getId()).stream()
-                                .allMatch(other -> TaskStates.isDesired(other) || TaskStates.isStopped(state, other))
-                        && TaskStates.statusTime(task).plus(UNSCHEDULABLE_MAX).isBefore(now);
-                return new Problem(failed || stuck, name, "did not start: " + error(task), "");
-            }
+        boolean stuck = !failed && waiting.isPresent() && isStuck(verdict, waiting.get(), all);
+        if (failure.isPresent() && !stuck) {
+            return new Problem(
+                    fatal,
+                    name,
+                    "failed: " + cause(service, failure.get()) + updateOutcome(verdict),
+                    failure.get().getId());
+        } else if (waiting.isPresent()) {
+            return new Problem(fatal || stuck, name, "did not start: " + error(waiting.get()), "");
         }
-        return new Problem(failed, name, TaskStates.isJob(service) ? "did not complete" : "did not become healthy", "");
+        String text = TaskStates.isJob(service) ? "did not complete" : "did not become healthy";
+        return new Problem(fatal, name, text + updateOutcome(verdict), "");
     }
 
-    private boolean hasGivenUp(Service service) {
-        return TaskStates.isJob(service)
-                ? RunProgress.of(state, service).state() == JobRun.State.FAILED
-                : newest(service).stream()
-                        .anyMatch(task -> !TaskStates.isDesired(task)
-                                && TaskStates.terminatedOnItsOwn(task)
-                                && !hasCompleted(task)
-                                && !TaskFreshness.isDirty(state, service, task));
+    private boolean keepsFailing(ServiceVerdict verdict, Task last, List<ServiceVerdict> all) {
+        Instant ready = DependencyStartup.readyAt(state, update, verdict.service(), now);
+        if (lacksRestartPolicy(last) && verdict.crashesSince(ready) > 0) {
+            return true;
+        }
+        return verdict.crashesSince(ready) >= StackUpdates.CRASHES_MAX
+                && verdict.crashesSince(othersReadyAt(verdict.service(), all)) >= StackUpdates.CRASHES_MAX;
+    }
+
+    /**
+     * Returns when the last of the other services came up, or {@link Instant#MAX} while one is starting. Many files do
+     * not declare their dependencies, so a service may need any that does not need it.
+     */
+    private Instant othersReadyAt(Service service, List<ServiceVerdict> all) {
+        return all.stream()
+                .filter(other -> !other.service().getId().equals(service.getId())
+                        && (other.isGood() || other.isStarting())
+                        && DependencyStartup.needed(state, other.service()).stream()
+                                .noneMatch(needed -> needed.getId().equals(service.getId())))
+                .map(other -> other.isGood() ? other.readyAt() : Instant.MAX)
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.MIN);
+    }
+
+    /** Returns whether a task has waited for a while, and nothing is under way that would let it start. */
+    private boolean isStuck(ServiceVerdict verdict, Task task, List<ServiceVerdict> all) {
+        Instant limit = now.minus(update.getProtectsData() ? UNSCHEDULABLE_WITH_COPY_MAX : UNSCHEDULABLE_MAX);
+        return verdict.isUnplaced(task)
+                && Stream.of(TaskStates.statusTime(task), ProtoTimes.instant(update.getSince()), electedAt)
+                        .allMatch(limit::isAfter)
+                && !(task.getHeld() ? awaitsDependency(verdict.service(), all) : awaitsData(verdict.service()))
+                && limit.isAfter(othersReadyAt(verdict.service(), all));
+    }
+
+    /** A dependency that this deployment judges has its own problem, and one that it has yet to change may follow. */
+    private boolean awaitsDependency(Service service, List<ServiceVerdict> all) {
+        DependencyCheck.Obstacle obstacle = new DependencyCheck(state, isStatusCurrent).obstacle(service);
+        if (obstacle == null || !obstacle.required()) {
+            return true;
+        }
+        String name = obstacle.dependency().service();
+        Service needed = state.services().byName(name);
+        if (update.getServicesList().contains(name) && !update.getAppliedList().contains(name)) {
+            return true;
+        }
+        return needed != null
+                && !isHealthy(needed)
+                && (all.contains(verdict(needed)) || verdict(needed).isStarting());
+    }
+
+    private boolean awaitsData(Service service) {
+        return VolumeRecords.mounts(state, service).stream()
+                .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
+                .anyMatch(volume -> VolumeJobs.isActive(volume)
+                        || VolumeRenames.isActive(volume)
+                        // A move waits for the update that has reserved its volume.
+                        || (VolumeRecords.isMoving(volume) && !VolumeRecords.isReserved(volume)));
+    }
+
+    private static boolean lacksRestartPolicy(Task task) {
+        return task.getStatus().getState() == TaskState.COMPLETE
+                && !task.getSpec().hasRestart();
+    }
+
+    private static String cause(Service service, Task task) {
+        if (ComposeBehaviour.hasFinished(service, task)) {
+            return "it exited with 0 instead of listening";
+        } else if (lacksRestartPolicy(task)) {
+            return "it exited with 0, and is restarted for ever because it has no restart policy; add restart: \"no\""
+                    + " if it should run once, or restart: always";
+        }
+        return task.getStatus().getState() == TaskState.COMPLETE
+                ? "it exited with 0, and its restart policy restarts it"
+                : error(task);
+    }
+
+    private static String updateOutcome(ServiceVerdict verdict) {
+        if (!verdict.hasFailedUpdate()) {
+            return "";
+        }
+        return switch (verdict.service().getUpdateStatus().getState()) {
+            case PAUSED -> "; update paused";
+            case ROLLBACK_PAUSED -> "; rollback paused";
+            default -> "; its update was rolled back";
+        };
     }
 
     private static String error(Task task) {
         String error = task.getStatus().getErr();
         return error.length() > ERROR_LENGTH_MAX ? error.substring(0, ERROR_LENGTH_MAX) + "..." : error;
+    }
+
+    /** Returns the deployment's timeout, extended by the longest chain of start periods among the stack's services. */
+    Duration timeout(List<Service> services) {
+        Map<String, Duration> chains = new HashMap<>();
+        Duration longest = services.stream()
+                .map(service -> startTime(service, chains))
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+        return ProtoTimes.duration(update.getRequest().getTimeout())
+                .plus(Collections.min(List.of(longest, EXTENSION_MAX)));
+    }
+
+    /** A service starts after its dependencies, and a rolling update starts one batch of its tasks after another. */
+    private Duration startTime(Service service, Map<String, Duration> chains) {
+        // The placeholder ends a cycle, which a rollback can close.
+        Duration known = chains.putIfAbsent(service.getId(), Duration.ZERO);
+        if (known != null || !StackUpdates.stackOf(service).equals(update.getStack())) {
+            return known == null ? Duration.ZERO : known;
+        }
+        boolean starts = update.getProtectsData()
+                || update.getServicesList().contains(DisplayFormat.serviceName(service))
+                || !isHealthy(service);
+        Duration time = HealthChecks.startPeriod(service.getSpec().getTask())
+                .multipliedBy(starts && !service.hasSchedule() ? batches(service) : 0)
+                .plus(DependencyStartup.direct(state, service).stream()
+                        .map(needed -> startTime(needed, chains))
+                        .max(Comparator.naturalOrder())
+                        .orElse(Duration.ZERO));
+        chains.put(service.getId(), time);
+        return time;
+    }
+
+    private long batches(Service service) {
+        UpdateConfig config = service.getSpec().getUpdate();
+        long parallelism = service.getSpec().hasUpdate() ? config.getParallelism() : 1;
+        return update.getProtectsData() || !service.hasUpdateStatus() || parallelism <= 0
+                ? 1
+                : Math.max(1, Math.ceilDiv(verdict(service).slots(), parallelism));
     }
 }

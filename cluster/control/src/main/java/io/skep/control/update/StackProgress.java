@@ -49,6 +49,9 @@ public final class StackProgress {
     public static List<Entry> of(ClusterState state, String stack, List<Service> services, Instant since, Instant now) {
         StackUpdate active = StackUpdates.active(state, stack);
         StackUpdate.Builder update = active == null ? StackUpdate.newBuilder().setStack(stack) : active.toBuilder();
+        if (active == null) {
+            update.getMetaBuilder().setCreatedAt(ProtoTimes.timestamp(since));
+        }
         if (update.getPhase() != Phase.RESTARTING) {
             update.setPhase(Phase.STARTING).setSince(ProtoTimes.timestamp(since));
         }
@@ -56,7 +59,7 @@ public final class StackProgress {
                 .filter(service -> update.getAppliedList().contains(DisplayFormat.serviceName(service))
                         || !update.getServicesList().contains(DisplayFormat.serviceName(service)))
                 .toList();
-        StackHealth health = new StackHealth(state, update.build(), now, _ -> true);
+        StackHealth health = new StackHealth(state, update.build(), now, since, _ -> true);
         StackHealth.Problem worst = health.problem(shown);
         String failed = worst != null
                         && worst.fatal()
@@ -70,7 +73,7 @@ public final class StackProgress {
                     List<Task> tasks = tasks(state, service);
                     return new Entry(
                             name,
-                            status(state, service, tasks, problem),
+                            status(state, service, tasks, problem, health.awaitedPorts(service)),
                             problem == null ? "" : problem.text(),
                             name.equals(failed),
                             tasks.stream()
@@ -100,7 +103,11 @@ public final class StackProgress {
     }
 
     private static String status(
-            ClusterState state, Service service, List<Task> tasks, StackHealth.@Nullable Problem problem) {
+            ClusterState state,
+            Service service,
+            List<Task> tasks,
+            StackHealth.@Nullable Problem problem,
+            String awaitedPorts) {
         ServiceSpec spec = service.getSpec();
         long wanted = spec.hasReplicated()
                 ? spec.getReplicated().getReplicas()
@@ -116,6 +123,8 @@ public final class StackProgress {
         String counts = completes ? completed + "/" + wanted + " completed" : running + "/" + wanted + " running";
         if (problem == null) {
             return counts;
+        } else if (!awaitedPorts.isEmpty()) {
+            return counts + ", waiting for it to listen on " + awaitedPorts;
         } else if (!completes && running >= wanted) {
             return counts + ", verifying";
         }

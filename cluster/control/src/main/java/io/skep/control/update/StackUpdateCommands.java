@@ -7,6 +7,7 @@ import io.skep.control.access.StackUpdatePolicy;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
+import io.skep.control.model.ExpectedPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
@@ -132,6 +133,7 @@ public final class StackUpdateCommands {
                                 ? 1
                                 : history.entries().getLast().getNumber() + 1)
                 .setReplaces(history.current())
+                .addAllListeners(ExpectedPorts.observe(state, update.getStack()))
                 .addAllChanges(UpdateChanges.of(state, after, requested));
         if (plain && StackHistory.isRollback(requested)) {
             return UpdateRecords.enter(transaction, now, update, Phase.REVERTING)
@@ -147,7 +149,7 @@ public final class StackUpdateCommands {
     private String begin(Transaction transaction, Instant now, StackUpdate.Builder update) {
         ClusterState state = transaction.state();
         update.setFirst(update.getPreviousCount() == 0).setSince(ProtoTimes.timestamp(now));
-        StackHealth health = new StackHealth(state, update.build(), now, _ -> true);
+        StackHealth health = new StackHealth(state, update.build(), now, now, _ -> true);
         new RollbackScope(state, update, health).chooseTarget(now);
         StackUpdates.services(state, update.getStack()).stream()
                 .filter(service -> !health.isUp(service))

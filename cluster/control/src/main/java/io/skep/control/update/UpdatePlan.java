@@ -55,6 +55,7 @@ final class UpdatePlan {
     private final StackUpdate update;
     private final List<Service> services;
     private final List<VolumeRecord> volumes = new ArrayList<>();
+    private final Map<String, Set<String>> anonymousVolumes = new TreeMap<>();
 
     /**
      * Plans an update.
@@ -74,6 +75,7 @@ final class UpdatePlan {
                 && services.stream().map(Service::getSpec).noneMatch(UpdateMode::isRolling)) {
             WritableData data = new WritableData(before, after, update);
             volumes.addAll(data.volumes());
+            anonymousVolumes.putAll(data.anonymousVolumes());
             obstacles.addAll(data.obstacles());
         }
         if (protectsData()) {
@@ -137,19 +139,25 @@ final class UpdatePlan {
     }
 
     boolean protectsData() {
-        return !volumes.isEmpty();
+        return !volumes.isEmpty() || !anonymousVolumes.isEmpty();
     }
 
     List<VolumeRecord> volumes() {
         return volumes;
     }
 
+    /** See {@link WritableData#anonymousVolumes}. */
+    Map<String, Set<String>> anonymousVolumes() {
+        return anonymousVolumes;
+    }
+
     /** Returns whether the work that the nodes were given earlier still covers all volumes. */
     boolean isCovered() {
-        return volumes.stream()
-                .allMatch(volume -> update.getNodesList().stream()
-                        .anyMatch(
-                                work -> work.getVolumesList().stream().anyMatch(claim -> isSame(volume, work, claim))));
+        return anonymousVolumes.isEmpty()
+                && volumes.stream()
+                        .allMatch(volume -> update.getNodesList().stream()
+                                .anyMatch(work ->
+                                        work.getVolumesList().stream().anyMatch(claim -> isSame(volume, work, claim))));
     }
 
     /** Returns what has to end before the update can begin, or null. */

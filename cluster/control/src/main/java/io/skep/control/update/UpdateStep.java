@@ -4,6 +4,7 @@ import io.skep.common.HumanDuration;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.ExpectedPorts;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -13,6 +14,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
@@ -84,7 +86,11 @@ final class UpdateStep {
         this.next = update.toBuilder();
         this.services = StackUpdates.services(state, update.getStack());
         this.health = new StackHealth(
-                state, update, now, task -> leader.liveness().isStatusCurrent(transaction.state(), task, now));
+                state,
+                update,
+                now,
+                leader.electedAt(),
+                task -> leader.liveness().isStatusCurrent(transaction.state(), task, now));
     }
 
     void run() {
@@ -116,7 +122,19 @@ final class UpdateStep {
 
     private void begin() {
         UpdatePlan plan = plan();
-        String awaited = plan.awaited();
+        List<ServiceSpec> labelled = ImageVolumeKeeper.label(services, plan.anonymousVolumes(), next);
+        if (!labelled.isEmpty()) {
+            StackUpdate.Builder labelling = update.toBuilder();
+            labelling.getRequestBuilder().clearRemoveServices().clearServices().addAllServices(labelled);
+            List<String> names = labelled.stream()
+                    .map(spec -> spec.getAnnotations().getName())
+                    .toList();
+            leader.specs().apply(transaction, now, labelling.build(), names);
+            transaction.put(Kind.STACK_UPDATE, next.build());
+            return;
+        }
+        String renamed = ImageVolumeKeeper.awaited(state, services, plan.anonymousVolumes(), now);
+        String awaited = renamed == null ? plan.awaited() : renamed;
         if (awaited == null) {
             for (VolumeRecord volume : plan.volumes()) {
                 transaction.put(
@@ -131,7 +149,13 @@ final class UpdateStep {
             enter(Phase.PREPARING);
         } else if (exceeds(WAIT_MAX)) {
             fail("it waited an hour for " + awaited);
-        } else if (!awaited.equals(update.getAwaited())) {
+        } else {
+            await(awaited);
+        }
+    }
+
+    private void await(String awaited) {
+        if (!awaited.equals(update.getAwaited())) {
             transaction.put(Kind.STACK_UPDATE, next.setAwaited(awaited).build());
         }
     }
@@ -155,6 +179,7 @@ final class UpdateStep {
                 .filter(service -> !health.isUp(service))
                 .map(DisplayFormat::serviceName)
                 .forEach(next::addUnhealthyBefore);
+        next.clearListeners().addAllListeners(ExpectedPorts.observe(state, update.getStack()));
         enter(update.getProtectsData() ? Phase.STOPPING : Phase.STARTING);
     }
 
@@ -216,6 +241,8 @@ final class UpdateStep {
         } else if (exceeds(timeout())) {
             fail("its services wait for each other (timed out after "
                     + timeout().toSeconds() + " s)");
+        } else if (!update.getRequest().getPlain()) {
+            await(health.awaitedPorts(services));
         }
     }
 
@@ -234,6 +261,7 @@ final class UpdateStep {
                                     .abs()
                                     .compareTo(DIAGNOSIS_TIME)
                             >= 0) {
+                RestoreScope.record(state, next);
                 Set<String> needed = new UpdateOrder(state, update, health).dependencies(update.getKeptServicesList());
                 leader.specs().restore(transaction, now, update, needed);
                 // Another change may supersede this deployment before it finishes.
@@ -246,6 +274,7 @@ final class UpdateStep {
     }
 
     private void beginRestore(String suffix) {
+        RestoreScope.record(state, next);
         next.setKeptSuffix(suffix + SUFFIX_TIME.format(now));
         enter(Phase.RESTORING);
     }
@@ -323,7 +352,7 @@ final class UpdateStep {
     }
 
     private Duration timeout() {
-        return ProtoTimes.duration(update.getRequest().getTimeout());
+        return health.timeout(services);
     }
 
     /** A new leader starts each limit again, so that a power cut does not count against the new version. */

@@ -37,7 +37,9 @@ public final class UpdateText {
             case ROLLED_BACK ->
                 failed
                         + (update.getProtectsData()
-                                ? "the previous version and its data were restored"
+                                ? update.getNeighbourIdsCount() == 0
+                                        ? "the previous version and its data were restored"
+                                        : "the previous version and its volumes were restored, but not the data of other stacks"
                                 : "its changes to the services were undone");
             case ABORTED -> failed + "nothing was changed";
             case FAILED -> failed + "its changes stay";
@@ -71,6 +73,10 @@ public final class UpdateText {
         if (update.getPhase() == Phase.REVERTING || update.getPhase() == Phase.RESTORING) {
             lines.addAll(nodeProblems(state, update));
         }
+        if (update.getPhase() == Phase.STARTING && !update.getAwaited().isEmpty()) {
+            lines.add("waiting for " + update.getAwaited());
+        }
+        lines.addAll(RestoreScope.describe(state, update));
         lines.addAll(update.getNotesList());
         keptVolumes(update).forEach(name -> lines.add("the replaced data is kept in volume " + name));
         return lines;

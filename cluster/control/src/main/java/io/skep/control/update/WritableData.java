@@ -1,8 +1,11 @@
 package io.skep.control.update;
 
+import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.NamedMount;
@@ -22,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Accounts for every place that a stack's new version can write to: it is copied, disposable or an obstacle. */
@@ -30,6 +34,7 @@ final class WritableData {
     private final StackUpdate update;
     private final Map<String, Set<String>> users;
     private final Map<String, VolumeRecord> volumes = new TreeMap<>();
+    private final Map<String, Set<String>> anonymous = new TreeMap<>();
     private final Set<String> obstacles = new LinkedHashSet<>();
 
     /** @param after the state with the new specs */
@@ -37,15 +42,24 @@ final class WritableData {
         this.before = before;
         this.update = update;
         this.users = VolumeRecords.serviceNames(before);
-        StackUpdates.services(after, update.getStack()).forEach(this::addMounts);
         for (Service service : StackUpdates.services(before, update.getStack())) {
-            addAnonymousVolumes(Objects.requireNonNullElse(after.services().get(service.getId()), service));
+            // Each run of a job has new volumes.
+            if (!TaskStates.isJob(service)) {
+                addAnonymousVolumes(
+                        service, Objects.requireNonNullElse(after.services().get(service.getId()), service));
+            }
         }
+        StackUpdates.services(after, update.getStack()).forEach(this::addMounts);
     }
 
     /** Returns the volumes to copy, by name. */
     List<VolumeRecord> volumes() {
         return List.copyOf(volumes.values());
+    }
+
+    /** Returns the paths of the volumes that {@link ImageVolumeKeeper} has to keep first, by the service's name. */
+    Map<String, Set<String>> anonymousVolumes() {
+        return anonymous;
     }
 
     List<String> obstacles() {
@@ -73,6 +87,7 @@ final class WritableData {
                 .filter(each -> each.isWriter()
                         && !each.isBind()
                         && !each.isEphemeral()
+                        && !isAboutToBeKept(service, each)
                         && !disposable.contains(
                                 BackupLabels.cleanPath(each.mount().getTarget())))
                 .forEach(each -> addNamed(service, each));
@@ -84,7 +99,8 @@ final class WritableData {
                 if (!BackupMounts.isSystemPath(mount.getSource())) {
                     refuse(service, mount.getTarget(), "it is a path of the host; use a volume, mount it read-only");
                 }
-            } else if (named.stream().noneMatch(each -> each.mount().equals(mount))) {
+            } else if (named.stream().noneMatch(each -> each.mount().equals(mount))
+                    && !isImageVolumeOfNode(service, mount)) {
                 refuse(
                         service,
                         mount.getTarget(),
@@ -137,21 +153,53 @@ final class WritableData {
         return null;
     }
 
-    /** Only running tasks show the volumes that an image declares. Their data would be lost when the tasks stop. */
-    private void addAnonymousVolumes(Service service) {
-        before.tasksOfService(service.getId()).stream()
+    /**
+     * Only running tasks show the volumes that an image declares. Their data would be lost when the tasks stop.
+     *
+     * @param wanted the service after the update, if it stays
+     */
+    private void addAnonymousVolumes(Service service, Service wanted) {
+        List<String> targets = before.tasksOfService(service.getId()).stream()
                 .filter(task -> !TaskStates.isTerminal(task))
                 .flatMap(task -> task.getStatus().getContainer().getAnonymousVolumesList().stream()
                         .map(AnonymousVolume::getTarget)
                         .filter(target -> NamedMount.of(task).stream()
                                 .noneMatch(named -> isAt(named.mount(), target)
                                         && before.volumes().get(named.name()) != null)))
-                .sorted()
-                .forEach(target -> refuse(
-                        service,
-                        target,
-                        "it is an anonymous volume; first deploy only the label " + SkepLabel.BACKUP_MOUNTS.key() + "="
-                                + target));
+                .filter(target -> !isDisposable(wanted, target))
+                .toList();
+        for (String target : new TreeSet<>(targets)) {
+            if (ImageVolumeKeeper.canKeep(service.getSpec(), target)) {
+                anonymous
+                        .computeIfAbsent(DisplayFormat.serviceName(service), _ -> new TreeSet<>())
+                        .add(MountLabels.normalized(target));
+            } else {
+                refuse(wanted, target, "it is an anonymous volume; use a pinned volume");
+            }
+        }
+    }
+
+    private boolean isAboutToBeKept(Service service, NamedMount mount) {
+        return mount.isAnonymous()
+                && anonymous
+                        .getOrDefault(DisplayFormat.serviceName(service), Set.of())
+                        .contains(MountLabels.normalized(mount.mount().getTarget()));
+    }
+
+    /** The file does not mention a volume of a global service's image. It outlives the update, without a copy. */
+    private boolean isImageVolumeOfNode(Service service, Mount mount) {
+        return service.getSpec().hasGlobal()
+                && AnonymousVolumes.isKeepable(mount)
+                && MountLabels.keepsVolumes(service.getSpec().getAnnotations().getLabelsMap())
+                && mount.getVolumeOptions()
+                        .getLabelsMap()
+                        .equals(Map.of(CallerPermissions.STACK_LABEL, update.getStack()));
+    }
+
+    private static boolean isDisposable(Service service, String target) {
+        return BackupLabels.isDisposable(service, target)
+                || service.getSpec().getTask().getContainer().getMountsList().stream()
+                        .anyMatch(mount -> isAt(mount, target) && BackupLabels.isDisposable(mount));
     }
 
     private static boolean isAt(Mount mount, String target) {
@@ -159,9 +207,7 @@ final class WritableData {
     }
 
     private void refuse(Service service, String target, String problem) {
-        if (!BackupLabels.isDisposable(service, target)
-                && service.getSpec().getTask().getContainer().getMountsList().stream()
-                        .noneMatch(mount -> isAt(mount, target) && BackupLabels.isDisposable(mount))) {
+        if (!isDisposable(service, target)) {
             obstacles.add(target + " of service " + DisplayFormat.serviceName(service) + " cannot be copied: " + problem
                     + ", or list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key()
                     + " if it needs no rollback");

@@ -8,6 +8,13 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.explain.CallerHints;
+import io.skep.control.explain.ClusterStatus;
+import io.skep.control.explain.Explainer;
+import io.skep.control.explain.Explanation;
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingCauses;
+import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
@@ -15,6 +22,8 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
@@ -28,6 +37,7 @@ import io.skep.wire.Command;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.FileTarget;
+import io.skep.wire.GlobalService;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
@@ -50,6 +60,7 @@ import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import io.skep.wire.VolumeSettings;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -57,6 +68,8 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The stack shop has the services db, with a volume on node a, and web. The leader changes in every phase. */
 final class StackUpdateTest {
@@ -77,7 +90,10 @@ final class StackUpdateTest {
         cluster.setAvailability("b", NodeSpec.Availability.ACTIVE);
         cluster.invariant = state -> {
             if (update().getPhase() == Phase.COPYING || update().getPhase() == Phase.RESTORING) {
-                assertThat(state.tasks().values()).allMatch(task -> TaskStates.isStopped(state, task));
+                assertThat(state.tasks().values())
+                        .allMatch(task -> TaskStates.isStopped(state, task)
+                                || StackUpdates.stackOf(task.getServiceAnnotations())
+                                        .equals("pg"));
             }
         };
     }
@@ -311,19 +327,144 @@ final class StackUpdateTest {
     }
 
     @Test
-    void anAnonymousVolumeIsRefusedUnlessItIsDisposable() {
-        Task.Builder task = cluster.running(service("web").getId()).getFirst().toBuilder();
+    void theVolumeOfAnImageIsKeptAndCopiedBeforeItsTaskStops() {
+        String volume = "shop_db.1.anonymous-cache";
+        String task = reportImageVolume("db", "/cache");
+        run(start(web(BROKEN)));
+        pass(2);
+        assertThat(UpdateText.status(update())).contains("waiting for a node to keep the volume at /cache");
+        assertThat(cluster.task(task)).matches(TaskStates::isServing);
+
+        reach(Phase.ROLLED_BACK);
+        assertThat(update().getVolumesList()).containsExactly("shop_data", volume);
+        assertThat(VolumeRecords.claim(cluster.running(service("db").getId()).getFirst(), volume))
+                .isNotNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"io.skep.backup.mounts", "io.skep.backup.elsewhere", "io.skep.backup.disposable"})
+    void theVersionThatLabelsTheVolumeOfItsImageIsDeployed(String label) {
+        reportImageVolume("db", "/cache");
+        run(start(labelled(db("app:2"), label, "/cache")));
+        reach(Phase.SUCCEEDED);
+
+        boolean kept = !label.endsWith("disposable");
+        assertThat(update().getVolumesList()).hasSize(kept ? 2 : 1);
+        assertThat(cluster.running(service("db").getId()).getFirst().getVolumeClaimsList())
+                .hasSize(kept ? 2 : 1);
+    }
+
+    @Test
+    void aGlobalServiceKeepsTheVolumeOfItsImageOnlyIfItsSpecMountsIt() {
+        ServiceSpec.Builder agent = spec("agent", "app:1").setGlobal(GlobalService.getDefaultInstance());
+        run(start(agent));
+        reach(Phase.SUCCEEDED);
+        reportImageVolume("agent", "/cache");
+        assertThat(cluster.rejection(start(db("app:2"))))
+                .contains("/cache of service shop_agent cannot be copied: it is an anonymous volume");
+        run(Command.newBuilder()
+                .setRemoveService(RemoveServiceRequest.newBuilder()
+                        .setServiceId(service("agent").getId())));
+
+        Mount.Builder mount = agent.getTaskBuilder().getContainerBuilder().addMountsBuilder();
+        mount.setType(Mount.Type.VOLUME).setTarget("/cache");
+        mount.getVolumeOptionsBuilder().putLabels(CallerPermissions.STACK_LABEL, "shop");
+        run(start(labelled(agent, SkepLabel.VOLUMES.key(), "keep"), db(BROKEN)));
+        reach(Phase.ROLLED_BACK);
+        assertThat(UpdateText.details(cluster.state(), update()))
+                .contains("not restored: /cache of service shop_agent, and any data outside the stack");
+    }
+
+    @Test
+    void aFailureNamesTheDatabaseInAnotherStackAsNotRestored() {
+        Command.Builder network = Command.newBuilder();
+        network.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(ControlFixtures.name("backend"));
+        run(network);
+        ServiceSpec.Builder postgres = labelled(db("postgres:1"), CallerPermissions.STACK_LABEL, "pg");
+        postgres.getAnnotationsBuilder().setName("pg_db");
+        postgres.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource("pg_data");
+        postgres.getTaskBuilder().addNetworksBuilder().setTarget("backend");
+        run(Command.newBuilder()
+                .setCreateService(CreateServiceRequest.newBuilder().setSpec(postgres)));
+        ServiceSpec.Builder web = web(BROKEN);
+        web.getTaskBuilder().addNetworksBuilder().setTarget("backend");
+
+        run(start(web));
+        reach(Phase.ROLLED_BACK);
+        assertThat(UpdateText.status(update())).endsWith("volumes were restored, but not the data of other stacks");
+        assertThat(UpdateText.details(cluster.state(), update()))
+                .contains(
+                        "restored: the services, and the volume shop_data",
+                        "not restored: the data of service pg_db, and any other data outside the stack");
+        grant("shop");
+        ClusterState visible = AuthorizedView.of(
+                cluster.state(),
+                CallerPermissions.of(
+                        CallerPermissions.access(cluster.state()),
+                        ApiCaller.newBuilder().setName("anna").build()));
+        assertThat(UpdateText.details(visible, update())).noneMatch(line -> line.contains("pg_db"));
+    }
+
+    @Test
+    void findingsNameADeploymentAndHowToUndoItForADay() {
+        Command.Builder commit = start(db("app:2"));
+        commit.getChangeStackUpdateBuilder().getStartBuilder().setOrigin("commit 1a2b3c4");
+        run(commit);
+        reach(Phase.SUCCEEDED);
+        assertThat(why(cluster.world.now())).isEmpty();
+        cluster.failingImages.add("app:2");
+        cluster.report(cluster.running(service("db").getId()).getFirst().getId(), TaskState.FAILED);
+        Instant later = cluster.world.now().plus(Duration.ofHours(23));
+
+        StatusFinding finding = onlyFinding(later);
+        assertThat(finding.details().getFirst())
+                .isEqualTo("deployment 2 (commit 1a2b3c4) changed stack shop 23 hours ago");
+        assertThat(finding.hints())
+                .map(Hint::command)
+                .endsWith("skep stack rollback shop --to 1", "skep stack rollback shop --to 1 --data")
+                .doesNotHaveDuplicates();
+        assertThat(why(later)).last().isEqualTo(finding.details().getFirst());
+        assertThat(FindingCauses.problems(cluster.state(), List.of(finding), later)
+                        .getFirst()
+                        .text())
+                .contains("deployment 2", "shop.before-2", "--to 1 --data");
+
+        grant("shop");
+        Hint undo = finding.hints().getLast();
+        Access access = CallerPermissions.access(cluster.state());
+        for (String name : List.of("anna", "ben")) {
+            CallerPermissions rights = CallerPermissions.of(
+                    access, ApiCaller.newBuilder().setName(name).build());
+            assertThat(CallerHints.adapt(cluster.state(), rights, undo).command())
+                    .isEqualTo(name.equals("anna") ? undo.command() : "");
+        }
+        assertThat(onlyFinding(later.plus(Duration.ofHours(1))).toString()).doesNotContain("deployment");
+    }
+
+    private StatusFinding onlyFinding(Instant now) {
+        List<Member> members = List.of(new Member("b", "b:2377", true, true, true));
+        List<StatusFinding> findings = new ClusterStatus(cluster.state(), cluster.state(), members, now).findings();
+        assertThat(findings).hasSize(1);
+        return new RecentDeployments(cluster.state(), cluster.state(), now).addTo(findings.getFirst());
+    }
+
+    private List<String> why(Instant now) {
+        return new Explainer(cluster.state(), cluster.state(), now)
+                .explain(service("db")).findings().stream()
+                        .map(Explanation.Finding::text)
+                        .toList();
+    }
+
+    /** Returns the ID of the task that has it. */
+    private String reportImageVolume(String service, String target) {
+        Task.Builder task = cluster.running(service(service).getId()).getFirst().toBuilder();
         task.getStatusBuilder()
                 .getContainerBuilder()
                 .addAnonymousVolumesBuilder()
-                .setTarget("/cache")
+                .setTarget(target)
                 .setName("0a1b");
         cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
-        assertThat(cluster.rejection(start(db("app:2"))))
-                .contains("/cache of service shop_web cannot be copied: it is an anonymous volume");
-
-        run(start(db("app:2"), labelled(web("app:1"), SkepLabel.BACKUP_DISPOSABLE.key(), "/cache")));
-        reach(Phase.SUCCEEDED);
+        return task.getId();
     }
 
     @Test

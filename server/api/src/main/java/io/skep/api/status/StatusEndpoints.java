@@ -10,6 +10,7 @@ import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.QuorumStatus;
+import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;
@@ -184,6 +185,7 @@ public final class StatusEndpoints {
         }
         findings.addAll(ClusterFindings.ofFeatures(state, visible, administrator, now));
         findings.removeIf(finding -> StackUpdateFindings.explains(visible, finding));
+        findings.replaceAll(new RecentDeployments(state, visible, now)::addTo);
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
         List<StatusFinding> notices = findings.stream()
                 .filter(finding -> finding.severity() == Severity.NOTICE)

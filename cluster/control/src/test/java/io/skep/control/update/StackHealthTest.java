@@ -1,0 +1,525 @@
+package io.skep.control.update;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.common.label.SkepLabel;
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestCluster;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumeOperations;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.GlobalJob;
+import io.skep.wire.GlobalService;
+import io.skep.wire.ListeningSocket;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.PortConfig;
+import io.skep.wire.Reachability;
+import io.skep.wire.ReplicatedJob;
+import io.skep.wire.ReportSessions;
+import io.skep.wire.RestartPolicy;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import io.skep.wire.UpdateConfig;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Deploys programs that open sockets and exit at given ages, and times the verdict. */
+final class StackHealthTest {
+    private static final int TIMEOUT_SECONDS = 300;
+
+    /** What the tasks of one image do. Times are seconds since their start. */
+    private static final class Program {
+        final List<ListeningSocket> sockets = new ArrayList<>();
+        int exitsAt = Integer.MAX_VALUE;
+        TaskState exit = TaskState.FAILED;
+        boolean needsDatabase;
+
+        Program listens(int port, int from) {
+            return listens("", port, from);
+        }
+
+        Program listens(String address, int port, int from) {
+            sockets.add(ListeningSocket.newBuilder()
+                    .setAddress(address)
+                    .setPort(port)
+                    .setStartupSeconds(from)
+                    .build());
+            return this;
+        }
+
+        Program exits(int at, TaskState state) {
+            exitsAt = at;
+            exit = state;
+            return this;
+        }
+    }
+
+    private final TestCluster cluster = new TestCluster(1, node());
+    private final Map<String, Program> programs = new HashMap<>();
+    private boolean nodeReports = true;
+    private @Nullable Instant startedAt;
+    private long seconds;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aVersionThatMigratesNeverListensAndExitsFails(boolean withData) {
+        program("app:1").listens(80, 0);
+        program("app:2").exits(12, TaskState.FAILED);
+        assertGood(5, 7, spec("web", "app:1", withData));
+
+        assertFails(40, 60, "service shop_web failed: exit 1", spec("web", "app:2", withData));
+        assertThat(update().getRestartError()).isEmpty();
+    }
+
+    @Test
+    void aLongMigrationSucceedsOnceItListens() {
+        program("app:1").listens(80, 0);
+        program("app:2").listens(9100, 0).listens(80, 200);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        assertGood(203, 206, spec("web", "app:2"));
+    }
+
+    @Test
+    void aVersionThatExitsRightAfterItListensFails() {
+        program("app:1").listens(80, 0);
+        program("app:2").listens(80, 10).exits(12, TaskState.FAILED);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        assertFails(40, 60, "exit 1", spec("web", "app:2"));
+    }
+
+    @Test
+    void theStartPeriodExtendsTheTimeout() {
+        program("app:1").listens(80, 0);
+        program("app:2").listens(80, 330);
+        program("app:3");
+        assertGood(5, 7, spec("web", "app:1"));
+        assertFails(
+                300,
+                303,
+                "service shop_web does not listen on 80/tcp, as the previous version did; it listens on no port",
+                spec("web", "app:2"));
+
+        assertGood(333, 336, startPeriod(spec("web", "app:2"), 1800));
+        assertFails(360, 363, "timed out after 360 s", startPeriod(spec("web", "app:3"), 60));
+    }
+
+    @Test
+    void theStartPeriodsOfDependenciesAndBatchesAddUp() {
+        program("app:1").listens(80, 0);
+        ServiceSpec.Builder web = startPeriod(needsDb(spec("web", "app:1")), 20);
+        web.getReplicatedBuilder().setReplicas(3);
+        assertGood(5, 7, spec("db", "db:1"), web);
+
+        web.getTaskBuilder().getContainerBuilder().setImage("app:2");
+        assertFails(460, 463, "timed out after 460 s", startPeriod(spec("db", "db:2"), 100), web);
+    }
+
+    @Test
+    void ephemeralLoopbackAndOnDemandSocketsAreNotExpected() {
+        Program first = program("app:1").listens(80, 0).listens(41234, 0).listens("127.0.0.1", 9000, 0);
+        first.sockets.add(
+                ListeningSocket.newBuilder().setPort(25565).setOnDemand(true).build());
+        program("app:2").listens(80, 0);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        assertGood(5, 7, spec("web", "app:2"));
+    }
+
+    @Test
+    void aPortOnLoopbackIsNotOpen() {
+        program("db:1").listens(5432, 0);
+        program("db:2").listens("127.0.0.1", 5432, 0);
+        assertGood(5, 7, spec("db", "db:1"));
+
+        assertFails(300, 303, "it listens on 127.0.0.1:5432/tcp", setting(spec("db", "db:2")));
+    }
+
+    @Test
+    void aPublishedPortMovesAtOnceButOnlyWithItsMapping() {
+        program("app:1").listens(80, 0);
+        program("app:2").listens(3000, 0);
+        assertGood(5, 7, publish(spec("web", "app:1"), 80));
+
+        assertFails(300, 303, "does not listen on 80/tcp", setting(publish(spec("web", "app:2"), 80)));
+        assertGood(5, 7, publish(spec("web", "app:2"), 3000));
+        assertGood(40, 43, spec("web", "worker:1"));
+    }
+
+    @Test
+    void anUnpublishedPortMovesOnlyWithASetting() {
+        program("app:1").listens(80, 0);
+        program("app:2").listens(3000, 0);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        assertFails(300, 303, "it listens on 3000/tcp", spec("web", "app:2"));
+        assertGood(40, 43, setting(spec("web", "app:2")));
+    }
+
+    @Test
+    void aSecondPortMayMoveButNotVanishWithANewImage() {
+        program("app:1").listens(80, 0).listens(6881, 0);
+        program("app:2").listens(80, 0).listens(17001, 0);
+        program("app:3").listens(80, 0);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        assertGood(40, 43, spec("web", "app:2"));
+        assertFails(300, 303, "does not listen on 17001/tcp", spec("web", "app:3"));
+    }
+
+    @Test
+    void aNodeThatReportsNothingIsJudgedByTime() {
+        program("app:1").listens(80, 0);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        nodeReports = false;
+        assertGood(10, 12, spec("web", "app:2"));
+        nodeReports = true;
+        assertGood(5, 7, spec("web", "app:1"));
+
+        nodeReports = false;
+        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS));
+        assertGood(5, 7, spec("web", "app:2"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void exitsDoNotCountUntilTheDatabaseListens(boolean withData) {
+        program("db:1").listens("127.0.0.1", 5432, 2).listens(5432, 25);
+        program("db:2").listens(5432, 100);
+        program("app:1").listens(80, 2).needsDatabase = true;
+        program("app:2").listens(80, 2).needsDatabase = true;
+        program("app:3").exits(1, TaskState.FAILED);
+        assertGood(30, 40, spec("db", "db:1", withData), needsDb(spec("web", "app:1")));
+
+        ServiceSpec.Builder web = needsDb(spec("web", "app:2"));
+        web.getUpdateBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK);
+        assertGood(105, 115, spec("db", "db:2", withData), web);
+
+        assertFails(25, 50, "service shop_web failed", spec("db", "db:1", withData), needsDb(spec("web", "app:3")));
+        assertThat(update().getRestartError()).isEmpty();
+    }
+
+    @Test
+    void aServiceThatIsNeverRestartedWaitsUntilTheDatabaseListens() {
+        program("db:1").listens(5432, 25);
+        program("app:1").listens(80, 2).needsDatabase = true;
+        assertGood(5, 7, spec("db", "db:1", true));
+        pass(30);
+
+        ServiceSpec.Builder web = needsDb(spec("web", "app:1"));
+        web.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.RestartCondition.NONE);
+        assertGood(30, 35, web);
+    }
+
+    @Test
+    void aDependentThatWaitsExcusesNoExitOfItsDependency() {
+        program("db:1").listens(5432, 0);
+        program("db:2").exits(1, TaskState.FAILED);
+        program("app:1").listens(80, 0);
+        assertGood(5, 7, spec("db", "db:1", true), needsDb(spec("web", "app:1")));
+
+        assertFails(10, 20, "service shop_db failed", spec("db", "db:2", true), needsDb(spec("web", "app:2")));
+    }
+
+    @Test
+    void aRollingFailureWaitsForAnotherServiceThatIsStarting() {
+        program("db:1").listens(5432, 0);
+        program("db:2").listens(5432, 25);
+        program("app:2").exits(1, TaskState.FAILED);
+        assertGood(5, 7, spec("db", "db:1"), spec("web", "app:1"));
+
+        assertFails(28, 31, "shop_web failed: exit 1; update paused", spec("db", "db:2"), spec("web", "app:2"));
+    }
+
+    @Test
+    void servicesWithoutTasksAreGoodAtOnce() {
+        ServiceSpec.Builder idle = spec("idle", "app:1");
+        idle.getReplicatedBuilder().setReplicas(0);
+        ServiceSpec.Builder scheduled = label(spec("cron", "app:1"), SkepLabel.SCHEDULE.key(), "0 3 * * *")
+                .setReplicatedJob(ReplicatedJob.newBuilder().setTotalCompletions(1));
+
+        assertGood(
+                0,
+                2,
+                idle,
+                scheduled,
+                nowhere(spec("agent", "app:1")).setGlobal(GlobalService.getDefaultInstance()),
+                nowhere(spec("setup", "app:1")).setGlobalJob(GlobalJob.getDefaultInstance()));
+    }
+
+    @Test
+    void aTaskThatCannotStartFailsAfterHalfAMinute() {
+        assertFails(30, 33, "did not start: no suitable node", nowhere(spec("web", "app:1")));
+        assertFails(30, 33, "did not start: waiting for service shop_db", needsDb(spec("web", "app:1")));
+    }
+
+    @Test
+    void aServiceThatExitsWithZeroNeedsARestartPolicy() {
+        program("setup:1").exits(1, TaskState.COMPLETE);
+        assertFails(1, 3, "because it has no restart policy", spec("setup", "setup:1"));
+
+        ServiceSpec.Builder once = spec("setup", "setup:1");
+        once.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.RestartCondition.NONE);
+        assertGood(1, 3, once);
+    }
+
+    @Test
+    void aSetupServiceCompletesAtEachVersionButAServerDoesNot() {
+        program("setup:1").exits(1, TaskState.COMPLETE);
+        program("setup:2").exits(1, TaskState.COMPLETE);
+        program("app:1").listens(80, 0);
+        program("app:2").exits(12, TaskState.COMPLETE);
+        String compose = SkepLabel.COMPOSE.key();
+        assertGood(1, 3, label(spec("setup", "setup:1"), compose, "true"));
+        assertGood(1, 7, label(spec("setup", "setup:2"), compose, "true"));
+
+        assertGood(5, 7, label(spec("web", "app:1"), compose, "true"));
+        assertFails(12, 14, "exited with 0 instead of listening", label(spec("web", "app:2"), compose, "true"));
+    }
+
+    @Test
+    void aProxiedPortIsExpectedFromTheFirstVersionOn() {
+        Command.Builder ingress = Command.newBuilder();
+        ingress.getCreateNetworkBuilder()
+                .getSpecBuilder()
+                .setIngress(true)
+                .setAnnotations(ControlFixtures.name("ingress"));
+        run(ingress);
+        Cluster.Builder proxied = Lookups.requireCluster(cluster.state()).toBuilder();
+        proxied.getProxyBuilder().setEnabled(true).setHttpPort(80).setHttpsPort(443);
+        cluster.change(transaction -> transaction.put(Kind.CLUSTER, proxied.build()));
+        program("app:1").listens(3000, 20);
+        ServiceSpec.Builder web = label(spec("web", "app:1"), SkepLabel.PROXY_HOST.key(), "shop.example.org");
+
+        assertFails(
+                300,
+                303,
+                "does not listen on 80/tcp, where the HTTPS proxy connects; it listens on 3000/tcp",
+                label(web, SkepLabel.PROXY_PORT.key(), "80"));
+        assertGood(23, 26, label(web, SkepLabel.PROXY_PORT.key(), "3000"));
+    }
+
+    @Test
+    void aPlainDeploymentThatStaysFailedSetsNoStandard() {
+        program("app:1").listens(80, 0);
+        assertGood(5, 7, spec("web", "app:1"));
+
+        for (String image : List.of("app:2", "app:3")) {
+            Command.Builder plain = start(spec("web", image));
+            plain.getChangeStackUpdateBuilder().getStartBuilder().setPlain(true).setKeepFailed(true);
+            run(plain);
+            pass(15);
+            Instant now = cluster.world.now();
+            assertThat(StackProgress.of(
+                            cluster.state(), "shop", StackUpdates.services(cluster.state(), "shop"), now, now))
+                    .map(StackProgress.Entry::status)
+                    .containsExactly("1/1 running, waiting for it to listen on 80/tcp");
+            pass(TIMEOUT_SECONDS);
+            assertThat(update().getPhase()).isEqualTo(Phase.FAILED);
+        }
+    }
+
+    @Test
+    void failuresAreCountedWithoutATaskHistory() {
+        Cluster.Builder forgetful = Lookups.requireCluster(cluster.state()).toBuilder();
+        forgetful.getSpecBuilder().getOrchestrationBuilder().setTaskHistoryRetentionLimit(1);
+        cluster.change(transaction -> transaction.put(Kind.CLUSTER, forgetful.build()));
+        program("app:1").exits(1, TaskState.FAILED);
+
+        assertFails(10, 20, "failed: exit 1", spec("web", "app:1"));
+    }
+
+    private void assertGood(int earliest, int latest, ServiceSpec.Builder... specs) {
+        deploy(specs);
+        assertThat(update().getPhase()).as(update().getError()).isEqualTo(Phase.SUCCEEDED);
+        assertThat(seconds).isBetween((long) earliest, (long) latest);
+    }
+
+    private void assertFails(int earliest, int latest, String error, ServiceSpec.Builder... specs) {
+        deploy(specs);
+        assertThat(update().getPhase()).isEqualTo(Phase.ROLLED_BACK);
+        assertThat(update().getError()).contains(error);
+        assertThat(seconds).isBetween((long) earliest, (long) latest);
+    }
+
+    /** Runs a deployment to its end, and measures the time from the start of the new version to the verdict. */
+    private void deploy(ServiceSpec.Builder... specs) {
+        seconds = 0;
+        cluster.invariant = _ -> {
+            if (update().getPhase() == Phase.STARTING) {
+                startedAt = ProtoTimes.instant(update().getSince());
+            } else if (startedAt != null) {
+                seconds = Duration.between(startedAt, cluster.world.now()).toSeconds();
+                startedAt = null;
+            }
+        };
+        run(start(specs));
+        for (int second = 0; second < 1000 && !update().hasFinishedAt(); second++) {
+            pass(1);
+        }
+    }
+
+    private void pass(int duration) {
+        for (int second = 0; second < duration; second++) {
+            run(Command.newBuilder()
+                    .setReportSessions(
+                            ReportSessions.newBuilder().setManagerId("a").addNodeIds("a")));
+            VolumeOperations.ofNode(cluster.state(), "a").forEach(this::perform);
+            cluster.advance(Duration.ofSeconds(1));
+            cluster.tasks(TaskStates::isServing).forEach(this::observe);
+        }
+    }
+
+    private void perform(VolumeOperation operation) {
+        boolean live = operation.hasCheckpoint() && !operation.getCheckpoint().getLast();
+        run(Command.newBuilder()
+                .setReportVolume(VolumeReport.newBuilder()
+                        .setNodeId("a")
+                        .setStack(operation.getStack())
+                        .setOperationId(operation.getId())
+                        .setState(live ? VolumeReport.State.READY : VolumeReport.State.SUCCEEDED)));
+    }
+
+    private void observe(Task task) {
+        Program program = program(task.getSpec().getContainer().getImage());
+        TaskStatus.Builder status = task.getStatus().toBuilder();
+        if (age(task) >= program.exitsAt || (program.needsDatabase && !databaseListens())) {
+            status.setState(program.exit).setErr(program.exit == TaskState.FAILED ? "exit 1" : "");
+        } else if (nodeReports) {
+            status.getContainerBuilder()
+                    .setReachability(Reachability.newBuilder().addAllListening(sockets(task)));
+        }
+        Command.Builder command = Command.newBuilder();
+        command.getReportTaskStatusBuilder()
+                .addNodesBuilder()
+                .setNodeId("a")
+                .addUpdatesBuilder()
+                .setTaskId(task.getId())
+                .setStatus(status);
+        run(command);
+    }
+
+    private boolean databaseListens() {
+        return cluster.tasks(TaskStates::isServing).stream()
+                .flatMap(task -> sockets(task).stream())
+                .anyMatch(socket ->
+                        socket.getPort() == 5432 && socket.getAddress().isEmpty());
+    }
+
+    private List<ListeningSocket> sockets(Task task) {
+        return program(task.getSpec().getContainer().getImage()).sockets.stream()
+                .filter(socket -> socket.getStartupSeconds() <= age(task))
+                .toList();
+    }
+
+    private long age(Task task) {
+        Instant start = TaskStates.statusTime(task);
+        return Duration.between(start, cluster.world.now()).toSeconds();
+    }
+
+    private Program program(String image) {
+        return programs.computeIfAbsent(image, _ -> new Program());
+    }
+
+    private void run(Command.Builder command) {
+        assertThat(cluster.rejection(command)).isNull();
+    }
+
+    private StackUpdate update() {
+        return StackUpdates.history(cluster.state(), "shop").getLast();
+    }
+
+    private static Command.Builder start(ServiceSpec.Builder... specs) {
+        Command.Builder command = Command.newBuilder();
+        var start = command.getChangeStackUpdateBuilder().setStack("shop").getStartBuilder();
+        start.getTimeoutBuilder().setSeconds(TIMEOUT_SECONDS);
+        List.of(specs).forEach(start::addServices);
+        return command;
+    }
+
+    private static ServiceSpec.Builder spec(String name, String image) {
+        return spec(name, image, false);
+    }
+
+    private static ServiceSpec.Builder spec(String name, String image, boolean withData) {
+        ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
+        spec.getTaskBuilder().getContainerBuilder().setImage(image);
+        if (withData) {
+            spec.getTaskBuilder()
+                    .getContainerBuilder()
+                    .addMountsBuilder()
+                    .setType(Mount.Type.VOLUME)
+                    .setSource("shop_data")
+                    .setTarget("/data");
+            label(spec, SkepLabel.VOLUMES.key(), "keep");
+        }
+        return label(spec, CallerPermissions.STACK_LABEL, "shop");
+    }
+
+    private static ServiceSpec.Builder label(ServiceSpec.Builder spec, String key, String value) {
+        spec.getAnnotationsBuilder().putLabels(key, value);
+        return spec;
+    }
+
+    private static ServiceSpec.Builder needsDb(ServiceSpec.Builder spec) {
+        return label(spec, SkepLabel.DEPENDS_ON.key(), "shop_db");
+    }
+
+    private static ServiceSpec.Builder setting(ServiceSpec.Builder spec) {
+        spec.getTaskBuilder().getContainerBuilder().addEnv("PORT=3000");
+        return spec;
+    }
+
+    private static ServiceSpec.Builder nowhere(ServiceSpec.Builder spec) {
+        spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==none");
+        return spec;
+    }
+
+    private static ServiceSpec.Builder publish(ServiceSpec.Builder spec, int target) {
+        spec.getEndpointBuilder().addPortsBuilder().setTargetPort(target).setPublishMode(PortConfig.PublishMode.HOST);
+        return spec;
+    }
+
+    private static ServiceSpec.Builder startPeriod(ServiceSpec.Builder spec, int seconds) {
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .getHealthcheckBuilder()
+                .getStartPeriodBuilder()
+                .setSeconds(seconds);
+        return spec;
+    }
+
+    private static Node node() {
+        Node.Builder node = ControlFixtures.node("a").setRole(NodeRole.MANAGER);
+        node.getDescriptionBuilder()
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .getEngineBuilder()
+                .putLabels(SkepLabel.VERSION.key(), "1");
+        return node.build();
+    }
+}

@@ -23,6 +23,7 @@ import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
+import io.skep.wire.FollowSettings;
 import io.skep.wire.GitSource;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
@@ -162,7 +163,7 @@ public final class FeatureGate {
             case CHANGE_STACK_UPDATE -> of(command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
             case UPDATE_FOLLOWED_STACKS ->
-                of(command.getUpdateFollowedStacks().getFollow().getSettings().getSource());
+                of(command.getUpdateFollowedStacks().getFollow().getSettings());
             case UPDATE_VOLUME -> of(command.getUpdateVolume());
             case CREATE_SERVICE -> of(command.getCreateService().getSpec(), null, _ -> true);
             case UPDATE_SERVICE ->
@@ -309,6 +310,12 @@ public final class FeatureGate {
         }
         return label != SkepLabel.VOLUME
                 || spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForRecord);
+    }
+
+    private static Feature of(FollowSettings settings) {
+        return settings.getComposeFilesCount() > 0
+                ? new Feature("--compose-file", FeatureLevel.OBSERVED_APPS)
+                : of(settings.getSource());
     }
 
     private static Feature of(SkepLabel label) {

@@ -222,6 +222,20 @@ class FeatureGateTest {
     }
 
     @Test
+    void theComposeFilesOfAFollowedStackNeedLevelSix() {
+        upgrade("elm", 5);
+        upgrade("ash", 6);
+        Command.Builder follow = Command.newBuilder();
+        follow.getUpdateFollowedStacksBuilder()
+                .getFollowBuilder()
+                .getSettingsBuilder()
+                .addComposeFiles("prod.yaml");
+
+        assertThatThrownBy(() -> leader.run(follow))
+                .hasMessageStartingWith("--compose-file needs feature level 6 on all managers");
+    }
+
+    @Test
     void newKindsOfGrantNeedLevelThree() {
         Command.Builder grant = Command.newBuilder()
                 .setUpdateAccess(UpdateAccess.newBuilder()

@@ -68,7 +68,11 @@ public final class UpdateRecords {
                 .clearSurvey()
                 .getRequestBuilder()
                 .clearServices();
-        if (update.getAppliedCount() == 0 || outcome == Phase.ROLLED_BACK) {
+        // The change that supersedes it may need the new secrets, and a kept service can still be rolled back.
+        boolean undone = outcome == Phase.ROLLED_BACK
+                ? update.getKeptServicesCount() == 0
+                : update.getAppliedCount() == 0 && outcome != Phase.SUPERSEDED;
+        if (undone) {
             // A rollback that a leader of an earlier release began has restored its specs without recording that.
             if (update.getUndoes().isEmpty() || outcome == Phase.SUCCEEDED) {
                 update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));

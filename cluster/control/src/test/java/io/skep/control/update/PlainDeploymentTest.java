@@ -119,6 +119,15 @@ final class PlainDeploymentTest {
         assertThat(update().getKeptServicesList()).containsExactly("shop_db");
         assertThat(running()).containsExactly("shop_cache app:2", "shop_db app:2", "shop_web app:1");
         assertThat(cluster.state().services().byName("shop_job")).isNull();
+
+        Command.Builder rollBack = Command.newBuilder();
+        rollBack.getChangeStackUpdateBuilder()
+                .setStack("shop")
+                .getRollBackBuilder()
+                .setSpecsOnly(true);
+        run(rollBack);
+        reach(Phase.SUCCEEDED);
+        assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1");
     }
 
     @Test

@@ -6,10 +6,12 @@ import io.skep.control.volume.VolumeOperations;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;
+import io.skep.wire.Reachability;
 import io.skep.wire.ReportSessions;
 import io.skep.wire.ReportTaskStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.util.ArrayList;
@@ -73,10 +75,17 @@ final class SafeUpdateHost {
                 TaskState status = statuses.getOrDefault(task.getId(), TaskState.READY);
                 status = random.nextBoolean() ? advance(state, task, status) : status;
                 statuses.put(task.getId(), status);
-                report.addUpdatesBuilder()
+                TaskStatus.Builder reported = report.addUpdatesBuilder()
                         .setTaskId(task.getId())
                         .getStatusBuilder()
                         .setState(status);
+                if (status == TaskState.RUNNING) {
+                    Reachability.Builder sockets =
+                            reported.getContainerBuilder().getReachabilityBuilder();
+                    if (!task.getSpec().getContainer().getImage().endsWith(SafeUpdateSimulation.SILENT)) {
+                        sockets.addListeningBuilder().setPort(80);
+                    }
+                }
             }
         }
         List<Command> reports = new ArrayList<>();
@@ -143,6 +152,10 @@ final class SafeUpdateHost {
                 && restored.add(operation.getRestoreCheckpoint().getId())) {
             data = Objects.requireNonNull(
                     checkpoints.remove(operation.getRestoreCheckpoint().getId()), "checkpoint");
+            if (operation.getRestoreCheckpoint().getKeptSuffix().startsWith(".replaced-")) {
+                // The owner has asked to set the later writes aside.
+                acknowledged = data.writes();
+            }
         } else if (operation.hasDiscardCheckpoint()) {
             checkpoints.remove(operation.getDiscardCheckpoint());
         }

@@ -4,6 +4,8 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlLoop;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.update.StackHistory;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.simulation.environment.LogCapture;
 import io.skep.simulation.environment.SimulatedIds;
@@ -22,6 +24,7 @@ import io.skep.wire.NodeStatus;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.Task;
 import io.skep.wire.VolumeSettings;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,8 +35,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Runs safe and plain deployments of a stack on two nodes with the production control loop, while clients write.
- * Leaders change, nodes are cut off, reports get lost, operations fail, and users cancel or deploy again.
+ * Runs safe, plain and rolling deployments of a stack on two nodes with the production control loop, and rollbacks to
+ * earlier ones, while clients write. Leaders change, nodes are cut off, reports get lost, operations fail, and users
+ * cancel or deploy again.
  *
  * <p>It has its own state, clock and random source, and does not affect the rest of a run.
  */
@@ -41,11 +45,16 @@ final class SafeUpdateSimulation {
     static final String STACK = "shop";
     static final String BROKEN = "-broken";
 
+    /** Such a version runs, but never listens. */
+    static final String SILENT = "-silent";
+
     /** Separates an image's schema from the number of a plain deployment, which has no copy and so migrates nothing. */
     static final String SAME_SCHEMA = "_";
 
-    private static final int UPDATES = 7;
+    private static final int UPDATES = 11;
     private static final Set<Integer> PLAIN = Set.of(4, 5, 7);
+    private static final int ROLLING = 8;
+    private static final int FIRST_ROLLBACK = 9;
     private static final int FAULTY_TURNS = 60;
     private static final int RECOVERY_TURNS = 400;
 
@@ -54,6 +63,9 @@ final class SafeUpdateSimulation {
     private final SimulatedIds ids;
     private final List<SafeUpdateHost> hosts;
     private final Map<String, Instant> cutOffUntil = new TreeMap<>();
+    /** The images that each successful deployment left, by its number. */
+    private final Map<Long, List<String>> deployed = new TreeMap<>();
+
     private Instant now = Instant.parse("2030-01-01T00:00:00Z");
     private ClusterState state;
     private ControlLoop leader;
@@ -73,8 +85,8 @@ final class SafeUpdateSimulation {
         this.leader = new ControlLoop(state, now, ids, List::of);
     }
 
-    /** Returns how the updates after the first deployment ended. */
-    List<Phase> run() {
+    /** Returns the deployments after the first one. */
+    List<StackUpdate> run() {
         // The log of this control loop does not belong in the trace of the simulated cluster.
         LogCapture.Sink sink = LogCapture.sink();
         LogCapture.setSink(null);
@@ -85,43 +97,105 @@ final class SafeUpdateSimulation {
         }
     }
 
-    private List<Phase> runUpdates() {
+    private List<StackUpdate> runUpdates() {
         start(0, false);
         recover();
         for (int version = 1; version <= UPDATES && verdict.first() == null; version++) {
-            start(version, random.nextBoolean());
+            StackHistory history = new StackHistory(state, STACK);
+            history.entry(history.current())
+                    .filter(current -> current.getPhase() == Phase.SUCCEEDED)
+                    .ifPresent(current -> deployed.put(current.getNumber(), images()));
+            if (version >= FIRST_ROLLBACK) {
+                rollBack(history, random.nextBoolean());
+            } else {
+                start(version, random.nextBoolean());
+            }
             for (int turn = 0; turn < FAULTY_TURNS && StackUpdates.isActive(state, STACK); turn++) {
                 disturb(version);
                 turn(true);
             }
             recover();
+            checkOutcome();
         }
-        return StackUpdates.history(state, STACK).stream()
-                .skip(1)
-                .map(StackUpdate::getPhase)
-                .toList();
+        return StackUpdates.history(state, STACK).stream().skip(1).toList();
     }
 
     private void start(int version, boolean broken) {
         boolean plain = PLAIN.contains(version);
-        String image = plain ? schema(image()) + SAME_SCHEMA + state.version() : "app:" + version;
+        String image = plain || version == ROLLING
+                ? schema(images().getFirst()) + SAME_SCHEMA + state.version()
+                : "app:" + version;
+        ServiceSpec.Builder first = spec("a", image).toBuilder();
+        if (version == ROLLING) {
+            first.getAnnotationsBuilder().putLabels(SkepLabel.SAFE_UPDATE.key(), "rolling");
+        }
+        String fault = plain && isSeenListening() && random.nextBoolean() ? SILENT : BROKEN;
         ChangeStackUpdate.Builder change = ChangeStackUpdate.newBuilder();
         change.getStartBuilder()
                 .setPlain(plain)
-                .addServices(spec("a", image))
-                .addServices(spec("b", image + (broken ? BROKEN : "")))
+                .addServices(first)
+                .addServices(spec("b", image + (broken ? fault : "")))
                 .getTimeoutBuilder()
                 .setSeconds(version == 0 ? RECOVERY_TURNS : 40);
         submit(change);
     }
 
-    private String image() {
-        return StackUpdates.services(state, STACK)
-                .getFirst()
-                .getSpec()
-                .getTask()
-                .getContainer()
-                .getImage();
+    /** A version that does not listen is good unless the one before it was seen to. */
+    private boolean isSeenListening() {
+        List<Task> tasks =
+                state.tasksOfNode("b").stream().filter(TaskStates::isServing).toList();
+        return !tasks.isEmpty()
+                && tasks.stream()
+                        .allMatch(task -> task.getStatus()
+                                        .getContainer()
+                                        .getReachability()
+                                        .getListeningCount()
+                                > 0);
+    }
+
+    /** Without its data, an owner can return only to a version that has the present schema. */
+    private void rollBack(StackHistory history, boolean data) {
+        List<Long> targets = deployed.keySet().stream()
+                .filter(number -> data
+                        ? history.copyOf(number).isPresent()
+                        : history.specsOf(number).isPresent()
+                                && schema(imagesOf(number).getFirst()).equals(schema(images().getFirst())))
+                .toList();
+        if (!targets.isEmpty()) {
+            ChangeStackUpdate.Builder change = ChangeStackUpdate.newBuilder();
+            change.getRollBackBuilder()
+                    .setTo(targets.get(random.nextInt(targets.size())))
+                    .setSpecsOnly(!data)
+                    .getTimeoutBuilder()
+                    .setSeconds(40);
+            submit(change);
+        }
+    }
+
+    private void checkOutcome() {
+        StackUpdate last = StackUpdates.history(state, STACK).getLast();
+        if (last.getPhase() != Phase.SUCCEEDED) {
+            return;
+        }
+        if (last.hasReturnsTo() && !images().equals(imagesOf(last.getReturnsTo()))) {
+            var _ = verdict.violation(
+                    "a rollback reaches its target",
+                    "deployment " + last.getReturnsTo() + " had " + imagesOf(last.getReturnsTo()) + ", not "
+                            + images());
+        } else if (!last.hasReturnsTo() && images().getLast().endsWith(SILENT)) {
+            var _ = verdict.violation(
+                    "no silent version succeeds", "deployment " + last.getNumber() + " has " + images());
+        }
+    }
+
+    private List<String> imagesOf(long number) {
+        return deployed.getOrDefault(number, List.of());
+    }
+
+    private List<String> images() {
+        return StackUpdates.services(state, STACK).stream()
+                .map(service -> service.getSpec().getTask().getContainer().getImage())
+                .toList();
     }
 
     static String schema(String image) {

@@ -554,6 +554,18 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "if (allCopiesAre(Copy.RESTORED)) {",
                     "if (!allCopiesAre(Copy.COMPLETE)) {"),
             new PlantedBug(
+                    "the verdict on a deployment ignores the ports",
+                    "no silent version succeeds",
+                    "control/ServiceVerdict",
+                    "ports.areOpen(task) && hasLasted(task)",
+                    "hasLasted(task)"),
+            new PlantedBug(
+                    "a rollback takes the specs of a later deployment",
+                    "a rollback reaches its target",
+                    "control/StackHistory",
+                    "update.getPreviousCount() > 0 && replacedBy(update) == number",
+                    "update.getPreviousCount() > 0 && replacedBy(update) >= number"),
+            new PlantedBug(
                     "an idle leader keeps running steps",
                     "no livelock",
                     "control/ControlLoop",

@@ -342,8 +342,10 @@ class AccessOverTlsTest {
                 continue;
             }
             for (String person : List.of("vera", "otto")) {
-                Response others = request(person, route, object(route, "bank"));
-                Response nothing = request(person, route, object(route, "none"));
+                // Without a time, the response has the present one.
+                String fixed = route.endsWith("/progress") ? route + "?since=2027-01-04T03:15:02Z&" : route;
+                Response others = request(person, fixed, object(route, "bank"));
+                Response nothing = request(person, fixed, object(route, "none"));
                 assertThat(new Response(others.status(), others.body().replace("bank", "none")))
                         .as(person + " " + route)
                         .isEqualTo(nothing);

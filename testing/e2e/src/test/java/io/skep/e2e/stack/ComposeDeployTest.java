@@ -383,7 +383,10 @@ class ComposeDeployTest {
         Path file = write("once/compose.yaml", """
                 x-idle: &idle {image: "bb:1", expose: [80], scale: 0}
                 services:
-                  setup: {image: "bb:1", command: "true", deploy: {placement: {constraints: [node.role == manager]}}}
+                  setup:
+                    image: bb:1
+                    command: "true"
+                    deploy: {labels: {io.skep.compose: "false"}, placement: {constraints: [node.role == manager]}}
                   a: *idle
                   b: *idle
                   c: *idle

@@ -330,6 +330,41 @@ class ComposeDeployTest {
     }
 
     @Test
+    void aDeploymentNeedsNoClientAndLocksNobodyOut() throws IOException {
+        Path file = write("news/compose.yaml", BLOG);
+        release("news", "1", "true", "true");
+        stack("deploy", file).expect();
+
+        write("news/compose.yaml", BLOG + "  extra: {<<: *quick, networks: [back]}\nnetworks: {back: }\n");
+        release("news", "2", "true", "false");
+        assertThat(stack("deploy", file, "--detach").expect())
+                .containsSubsequence("Creating network news_back", "Waiting for news_migrate", "is submitted");
+        Await.until(
+                "the leader has undone the deployment and removed its network",
+                LabSwarm.SOON,
+                () -> !manager.docker("network", "ls").expect().contains("news_back"),
+                () -> manager.docker("stack", "ps", "--no-trunc", "news").out());
+        assertThat(version("news_web")).isEqualTo("1 token-1 page-1");
+        assertThat(services("news")).containsExactly("news_migrate", "news_web");
+        assertThat(manager.docker("config", "ls").expect()).doesNotContain("news_");
+
+        release("news", "3", "true", "true");
+        stack("deploy", file, "--detach").expect();
+        assertThat(stack("deploy", file).expect()).contains("news_web: 1/1 running", "is up to date");
+        assertThat(version("news_web")).isEqualTo("3 token-3 page-3");
+
+        release("news", "4", "true", "true");
+        stack("deploy", file, "--detach").expect();
+        assertThat(skep("stack", "rollback", "news").expect()).contains("Stack news is rolled back.");
+        assertThat(version("news_web")).isEqualTo("3 token-3 page-3");
+
+        stack("deploy", file, "--detach").expect();
+        manager.docker("service", "scale", "--detach", "news_extra=0").expect();
+        stack("deploy", file, "--detach").expect();
+        skep("stack", "rm", "news").expect();
+    }
+
+    @Test
     void rollsBackListsAndRemovesAStack() throws IOException {
         String cache = "  cache: {<<: *quick, volumes: [\"data:/data\"], ports: [\"127.0.0.1:8027:80\"]}\n";
         String volumes = "volumes: {data: }\n";

@@ -539,6 +539,61 @@ class ComposeDeployTest {
     }
 
     @Test
+    void deploysOneServiceRunsJobsAndDeletesTheData() throws IOException {
+        String yaml = """
+                x-app: &app
+                  image: bb:1
+                  command: sh -c 'echo $$VERSION >>/data/rows; exec sleep 3600'
+                  environment: {VERSION: "%s"}
+                  stop_grace_period: 100ms
+                  deploy: {update_config: {monitor: 500ms}, placement: {constraints: [node.role == manager]}}
+                services:
+                  db: {<<: *app, volumes: ["data:/data", "photos:/photos"]}
+                  web: {<<: *app, volumes: ["./uploads:/data", /cache], depends_on: [db]}
+                jobs:
+                  dump: {image: "bb:1", command: cat /data/rows, volumes: ["data:/data"], triggers: {manual: true}}
+                  tidy:
+                    image: bb:1
+                    triggers: {schedule: [{cron: "0 3 29 2 *", missed_fires: skip}, {cron: "0 4 29 2 *", missed_fires: skip}]}
+                volumes: {data: {}, photos: {external: true, name: parts_photos}}
+                """;
+        Path file = write("parts/compose.yaml", yaml.formatted("1"));
+        stack("deploy", file).expect();
+        assertThat(skep("job", "ls").expect())
+                .containsPattern("(?m)^parts_dump +@manual +UTC +- +- +-$")
+                .containsPattern("(?m)^parts_tidy +0 3 29 2 \\*; 0 4 29 2 \\* .* 03:00");
+
+        String web = running("parts_web");
+        write("parts/compose.yaml", yaml.formatted("2"));
+        assertThat(stack("deploy", file, "db").expectFailure()).contains("skep stack deploy --service db");
+        assertThat(services("db")).isEmpty();
+        assertThat(stack("diff", file, "--service", "db").expect())
+                .contains("restarts parts_db.1")
+                .doesNotContain("parts_web");
+        assertThat(stack("deploy", file, "--service", "db", "--prune").expect())
+                .contains("Service db of stack parts is deployed.");
+        assertThat(running("parts_web")).isNotEmpty().isEqualTo(web);
+        assertThat(skep("job", "run", "parts_dump").expect()).contains("1\n2");
+
+        skep("stack", "rm", "parts").expect();
+        assertThat(skep("stack", "rm", "parts", "--volumes", "--yes").expect())
+                .containsPattern("(?m)^parts_data .* current .* /data$")
+                .contains("./uploads:/data", "parts_web.1.anonymous-cache", "parts_photos is kept: it is external");
+        assertThat(manager.docker("volume", "ls", "-q", "-f", "name=parts_").lines())
+                .containsExactly("parts_photos");
+        assertThat(skep("status").out()).doesNotContain("parts_data", "parts_web");
+
+        stack("deploy", file, "--service", "db").expect();
+        assertThat(services("parts")).containsExactly("parts_db");
+        assertThat(manager.docker("exec", "parts_db.1", "cat", "/data/rows").expect())
+                .isEqualTo("2");
+        skep("stack", "rm", "parts", "--volumes", "--yes").expect();
+        assertThat(manager.docker("volume", "ls", "-q", "-f", "name=parts_").lines())
+                .containsExactly("parts_photos");
+        skep("volume", "rm", "parts_photos").expect();
+    }
+
+    @Test
     void anOperatorDeploysFailsAndRollsBack() throws IOException {
         skep("access", "socket", "team", "--role", "operator", "--stack", "team")
                 .expect();

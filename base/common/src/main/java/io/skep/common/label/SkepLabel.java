@@ -363,7 +363,7 @@ public enum SkepLabel {
             USER,
             4,
             OPERATOR,
-            "a cron expression",
+            "cron expressions, separated by semicolons, or `@manual`",
             "runs a job on that [schedule](../guides/scheduled-jobs.md)"),
     SCHEDULE_TIME_ZONE(
             "io.skep.schedule.timezone",
@@ -381,6 +381,14 @@ public enum SkepLabel {
             OPERATOR,
             "`skip` (default), `queue`, `replace`",
             "what a scheduled time does during a run"),
+    SCHEDULE_MISSED(
+            "io.skep.schedule.missed",
+            List.of(SERVICE),
+            USER,
+            6,
+            OPERATOR,
+            "`run` (default), `skip`",
+            "whether a job runs once for the times that it has missed"),
     SCHEDULE_TIMEOUT(
             "io.skep.schedule.timeout",
             List.of(SERVICE),

@@ -40,7 +40,7 @@ final class StackFindings {
         long errors = findings.stream().filter(Diagnostic::isError).count();
         String keys = findings.stream()
                 .filter(finding -> finding.severity() == Severity.UNSUPPORTED)
-                .map(finding -> finding.key().replaceFirst("^services\\.", ""))
+                .map(finding -> finding.key().replaceFirst("^(services|jobs)\\.", ""))
                 .distinct()
                 .collect(Collectors.joining(","));
         return "found " + errors + (errors == 1 ? " error" : " errors") + "; the stack was not changed"

@@ -121,7 +121,7 @@ final class ComposeFileReader {
             String name = entry.getKey();
             Member member = entry.getValue();
             String at = ComposeNode.join(path, name);
-            ComposeKey child = key.children.get(name);
+            ComposeKey child = key.accepted.get(name);
             if (name.startsWith("x-")) {
                 budget.spend(member.position(), 0);
             } else if (ignoredKeys.stream().anyMatch(ignored -> at.equals(ignored) || at.endsWith("." + ignored))) {
@@ -152,7 +152,7 @@ final class ComposeFileReader {
             throws YamlException {
         // The search for a similar key is expensive, so charge it to the budget.
         budget.spend(position, 1000 * name.length());
-        String nearest = EditDistance.closest(name.toLowerCase(Locale.ROOT), parent.children.keySet().stream());
+        String nearest = EditDistance.closest(name.toLowerCase(Locale.ROOT), parent.accepted.keySet().stream());
         diagnostics.add(Severity.UNSUPPORTED, position, path, "unknown key; did you mean \"" + nearest + "\"?");
     }
 

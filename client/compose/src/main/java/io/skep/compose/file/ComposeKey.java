@@ -66,6 +66,9 @@ final class ComposeKey {
     final String text;
     final Map<String, ComposeKey> children = new LinkedHashMap<>();
 
+    /** The children, and for a job also those of a service. */
+    final Map<String, ComposeKey> accepted = new LinkedHashMap<>();
+
     private ComposeKey(String path, String type, Treatment treatment, String text) {
         boolean choice = type.contains("/") || type.equals("raw");
         this.path = path;
@@ -101,6 +104,8 @@ final class ComposeKey {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        byPath.values().forEach(key -> key.accepted.putAll(key.children));
+        root.child("jobs").child("*").accepted.putAll(root.child("services").child("*").children);
         return root;
     }
 }

@@ -22,6 +22,10 @@ import org.jspecify.annotations.Nullable;
 public final class ComposeLoader {
     private static final int DEPTH_MAX = 16;
     private static final String PROJECT_NAME = "COMPOSE_PROJECT_NAME";
+    private static final List<String> WORKLOADS = List.of("services", "jobs");
+
+    /** What a job does not take from a service that it extends. */
+    private static final List<String> LONG_RUNNING = List.of("container_name", "deploy", "restart", "scale");
 
     private final ComposeInput input;
     private final ProjectFiles files;
@@ -76,7 +80,7 @@ public final class ComposeLoader {
             throw start.error("invalid stack name \"" + name + "\": expected letters, digits, - and _");
         }
         variables.put(PROJECT_NAME, name);
-        ComposeNode root = read(input.sources(), ".", variables);
+        ComposeNode root = withJobsAsServices(read(input.sources(), ".", variables));
 
         Set<String> profiles = new HashSet<>(input.profiles());
         if (profiles.isEmpty()) {
@@ -180,19 +184,39 @@ public final class ComposeLoader {
                 merged = ComposeMerge.merge(merged, included(include, variables));
             }
             Map<String, ComposeNode> extendedFiles = new HashMap<>();
-            Map<String, ComposeNode> services =
-                    new LinkedHashMap<>(file.get("services").allMembers());
-            for (Map.Entry<String, ComposeNode> service : services.entrySet()) {
-                service.setValue(extended(file, service.getValue(), variables, extendedFiles));
+            ComposeNode resolved = file.without("include");
+            for (String section : WORKLOADS) {
+                Map<String, ComposeNode> services =
+                        new LinkedHashMap<>(file.get(section).allMembers());
+                for (Map.Entry<String, ComposeNode> service : services.entrySet()) {
+                    service.setValue(extended(file, service.getValue(), variables, extendedFiles));
+                }
+                if (section.equals("services") || file.get(section).isPresent()) {
+                    resolved = resolved.with(section, file.get(section).withValue(services));
+                }
             }
-            merged = ComposeMerge.merge(
-                    merged,
-                    file.without("include")
-                            .with("services", file.get("services").withValue(services)));
+            merged = ComposeMerge.merge(merged, resolved);
         }
-        Map<String, ComposeNode> services = merged.get("services").members();
-        services.replaceAll((_, service) -> withContext(service, directory));
-        return merged.with("services", merged.get("services").withValue(services));
+        for (String section : WORKLOADS) {
+            Map<String, ComposeNode> services = merged.get(section).members();
+            services.replaceAll((_, service) -> withContext(service, directory));
+            merged = merged.with(section, merged.get(section).withValue(services));
+        }
+        return merged;
+    }
+
+    /** A cluster runs a job as a service, and so the two share their names. */
+    private ComposeNode withJobsAsServices(ComposeNode root) {
+        Map<String, ComposeNode> services = root.get("services").members();
+        root.get("jobs").members().forEach((name, job) -> {
+            if (!ComposeProject.isJob(job)) {
+                diagnostics.error(
+                        job.get("triggers"), "the key is missing; add triggers: {manual: true}, or a schedule");
+            } else if (services.putIfAbsent(name, job) != null) {
+                diagnostics.error(job, "a service has the same name; rename one of them");
+            }
+        });
+        return root.without("jobs").with("services", root.get("services").withValue(services));
     }
 
     /**
@@ -252,7 +276,11 @@ public final class ComposeLoader {
             }
         }
         String name = reference.get("service").text();
+        boolean job = service.key.accepted.containsKey("triggers");
         ComposeNode base = baseFile.get("services").get(name);
+        if (job) {
+            base = base.or(baseFile.get("jobs").get(name));
+        }
         if (!base.isPresent()) {
             diagnostics.error(reference, baseFile.position().file() + " has no service \"" + name + "\"");
             return service.without("extends");
@@ -261,6 +289,11 @@ public final class ComposeLoader {
         base = extended(baseFile, base, variables, cache);
         open.removeLast();
         budget.spend(reference.position(), base);
+        if (job && !base.key.equals(service.key)) {
+            for (String key : LONG_RUNNING) {
+                base = base.without(key);
+            }
+        }
         return ComposeMerge.merge(base, service.without("extends"));
     }
 

@@ -70,7 +70,7 @@ public final class ComposeNode {
         ComposeNode member = allMembers().get(name);
         return member != null && member.effect != Effect.RESET
                 ? member
-                : new ComposeNode(key.children.getOrDefault(name, ComposeKey.ITEM), join(path, name), position, null);
+                : new ComposeNode(key.accepted.getOrDefault(name, ComposeKey.ITEM), join(path, name), position, null);
     }
 
     /** Returns this node if it is present, and otherwise the other. */

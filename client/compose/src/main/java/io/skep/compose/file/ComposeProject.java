@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The merged Compose files of a stack, without {@code include}, {@code extends}, variable files and inactive services.
- * Relative paths start at the project directory.
+ * The {@code jobs} are among the services. Relative paths start at the project directory.
  *
  * @param defaultName the name that the stack has if the command gives none
  * @param inactiveServices the services whose profiles are not active
@@ -24,6 +24,11 @@ public record ComposeProject(
         ProjectFiles files) {
     public Map<String, ComposeNode> services() {
         return root.get("services").members();
+    }
+
+    /** Returns whether one of the {@link #services} is from the section {@code jobs}. */
+    public static boolean isJob(ComposeNode service) {
+        return service.get("triggers").isPresent();
     }
 
     /** Returns whether the name is that of the directory or the files, so that it may have changed unintentionally. */
@@ -57,9 +62,15 @@ public record ComposeProject(
     public Map<String, @Nullable Object> document() {
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
         document.put("name", name);
-        for (String section : List.of("services", "networks", "volumes", "secrets", "configs", "models")) {
-            if (root.get(section).isSet()) {
-                document.put(section, root.get(section).plain(text -> text.replace("$", "$$")));
+        Map<String, ComposeNode> services = services();
+        Map<String, ComposeNode> jobs = services();
+        services.values().removeIf(ComposeProject::isJob);
+        jobs.keySet().removeAll(services.keySet());
+        ComposeNode all = root.with("services", root.get("services").withValue(services))
+                .with("jobs", root.get("jobs").withValue(jobs));
+        for (String section : List.of("services", "jobs", "networks", "volumes", "secrets", "configs", "models")) {
+            if (all.get(section).isSet()) {
+                document.put(section, all.get(section).plain(text -> text.replace("$", "$$")));
             }
         }
         return document;

@@ -47,6 +47,7 @@ final class ShortSyntax {
             case "secrets", "configs", "build.secrets" -> List.of(Map.of("source", text));
             case "ulimits.*", "build.ulimits.*" -> List.of(Map.of("soft", text, "hard", text));
             case "gpus" -> List.of(Map.of("count", text));
+            case "jobs.*.triggers.schedule" -> List.of(Map.of("cron", text));
             case "devices" -> List.of(device(text));
             case "volumes" -> List.of(mount(text, notes));
             case "ports" -> ports(text);

@@ -7,6 +7,7 @@ import io.skep.common.Template;
 import io.skep.common.TemplateContext;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.ComposeProject;
 import io.skep.compose.spec.StackModel.DataKind;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +36,7 @@ final class ServiceConverter {
     private final MountConverter mounts;
     private final ResourceConverter resources;
     private final PortConverter ports;
+    private final JobTriggers triggers;
     private final Template.Budget templateBudget = new Template.Budget(TEMPLATE_WORK_MAX);
 
     ServiceConverter(
@@ -50,6 +52,7 @@ final class ServiceConverter {
         this.mounts = mounts;
         this.resources = new ResourceConverter(scope);
         this.ports = new PortConverter(scope);
+        this.triggers = new JobTriggers(scope);
     }
 
     StackModel.Service convert(String key) {
@@ -58,6 +61,7 @@ final class ServiceConverter {
         checkImage(service);
         HostOptionConverter host = new HostOptionConverter(scope, service);
         Map<String, String> labels = scope.labels(deploy.get("labels"));
+        triggers.labels(key, service).forEach(labels::putIfAbsent);
         MountConverter.Mounts mounted = mounts.convert(key, service);
         PortConverter.Ports published = ports.convert(key, service);
         Map<String, String> networkLabels = networks.labels(key, service);
@@ -68,7 +72,9 @@ final class ServiceConverter {
             labels.putIfAbsent(SkepLabel.DEPENDS_ON.key(), dependencies.label(key));
         }
         boolean impliedJob = !deploy.get("mode").isSet()
-                && (dependencies.isOneShot(key) || labels.containsKey(SkepLabel.SCHEDULE.key()));
+                && (dependencies.isOneShot(key)
+                        || ComposeProject.isJob(service)
+                        || labels.containsKey(SkepLabel.SCHEDULE.key()));
         String mode = impliedJob ? "replicated-job" : deploy.get("mode").text();
         boolean job = mode.endsWith("-job");
         if (job && deploy.get("update_config").isPresent()) {

@@ -19,9 +19,10 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
      */
     void remark(ComposeNode node, String message) {
         boolean known = !deployed.specs().isEmpty()
-                && project.services().keySet().stream()
-                        .filter(key -> (node.path() + ".").startsWith("services." + key + "."))
-                        .allMatch(key -> deployed.specs().containsKey(serviceName(key)));
+                && project.services().entrySet().stream()
+                        .filter(each ->
+                                (node.path() + ".").startsWith(each.getValue().path() + "."))
+                        .allMatch(each -> deployed.specs().containsKey(serviceName(each.getKey())));
         if (!known) {
             diagnostics.note(node, message);
         }

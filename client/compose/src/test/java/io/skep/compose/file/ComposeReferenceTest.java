@@ -20,6 +20,7 @@ class ComposeReferenceTest {
         StringBuilder page = new StringBuilder(committed.substring(0, committed.indexOf(FIRST_TABLE)));
         table(page, "Top level", ComposeKey.ROOT);
         table(page, "Services", ComposeKey.ROOT.child("services").child("*"));
+        table(page, "Jobs", ComposeKey.ROOT.child("jobs").child("*"));
         table(page, "Networks", ComposeKey.ROOT.child("networks").child("*"));
         table(page, "Volumes", ComposeKey.ROOT.child("volumes").child("*"));
         table(page, "Secrets", ComposeKey.ROOT.child("secrets").child("*"));

@@ -31,6 +31,8 @@ class NothingIsDroppedTest {
             Map.entry("services.*.gpus.driver", Map.of("device_ids", List.of("0"))),
             Map.entry("services.*.deploy.resources.reservations.devices", Map.of("driver", "nvidia")),
             Map.entry("services.*.deploy.resources.reservations.devices.capabilities", Map.of("driver", "other")),
+            Map.entry("jobs.*", Map.of("image", "a")),
+            Map.entry("jobs.*.triggers.schedule", Map.of("cron", "@daily")),
             Map.entry("secrets.*", Map.of("file", "file")),
             Map.entry("configs.*", Map.of("file", "file")));
 
@@ -109,7 +111,7 @@ class NothingIsDroppedTest {
     /** Builds the object for an ancestor of the tested key. */
     private static Map<String, Object> object(ComposeKey parent, ComposeKey tested, boolean present) {
         Map<String, Object> object = new LinkedHashMap<>(SIBLINGS.getOrDefault(parent.path, Map.of()));
-        object.keySet().retainAll(parent.children.keySet());
+        object.keySet().retainAll(parent.accepted.keySet());
         parent.children.forEach((name, child) -> {
             if (!(tested.path + ".").startsWith(child.path + ".")) {
                 return;
@@ -119,7 +121,7 @@ class NothingIsDroppedTest {
             }
             if (!child.equals(tested)) {
                 Map<String, Object> inner = object(child, tested, present);
-                String given = child.path.equals("services.*") ? "tested" : name.replace("*", "one");
+                String given = child.path.matches("(services|jobs)\\.\\*") ? "tested" : name.replace("*", "one");
                 object.put(given, child.type == ComposeKey.Type.LIST ? List.of(inner) : inner);
             } else if (present) {
                 object.put(name, VALUES.getOrDefault(tested.path, example(tested)));

@@ -7,6 +7,7 @@ import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobSchedule;
+import io.skep.control.job.Timetable;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.JobRun;
 import io.skep.wire.Service;
@@ -29,7 +30,11 @@ final class ScheduleExplainer {
         if (JobSchedule.isSuspended(job)) {
             return last + "; suspended, because it has 0 replicas";
         }
-        Instant next = new HandledTimes(schedule.cron(), job.getSchedule().getHandledList()).next(now);
+        Timetable cron = schedule.cron();
+        if (cron == null) {
+            return last + "; runs only on request: skep job run " + DisplayFormat.serviceName(job);
+        }
+        Instant next = new HandledTimes(cron, job.getSchedule().getHandledList()).next(now);
         return last + "; next run in " + HumanDuration.format(Duration.between(now, next)) + ", at "
                 + Times.format(next);
     }
@@ -55,8 +60,10 @@ final class ScheduleExplainer {
             }
             return;
         }
-        if (new HandledTimes(schedule.cron(), service.getSchedule().getHandledList())
-                .contains(schedule.cron().next(now.plusSeconds(1)))) {
+        Timetable cron = schedule.cron();
+        if (cron != null
+                && new HandledTimes(cron, service.getSchedule().getHandledList())
+                        .contains(cron.next(now.plusSeconds(1)))) {
             findings.add(
                     name,
                     Diagnosis.of(

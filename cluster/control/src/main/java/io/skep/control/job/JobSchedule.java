@@ -20,13 +20,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The schedule of a job and its settings, as given by the service's labels.
  *
+ * @param cron null for a job that runs only on request
+ * @param skipsMissed whether a time that has passed unnoticed starts no run
  * @param timeout zero for none
  * @param history the number of runs that are kept
  */
 public record JobSchedule(
-        String expression, String timeZone, Timetable cron, Overlap overlap, Duration timeout, int history) {
+        String expression,
+        String timeZone,
+        @Nullable Timetable cron,
+        Overlap overlap,
+        boolean skipsMissed,
+        Duration timeout,
+        int history) {
 
     private static final List<String> LABELS = SkepLabel.serviceKeys(SkepLabel.SCHEDULE.key());
+    private static final String MANUAL = "@manual";
     private static final int HISTORY_MAX = 100;
     private static final int ZONE_LENGTH_MAX = 64;
 
@@ -77,8 +86,11 @@ public record JobSchedule(
         return new JobSchedule(
                 String.join(" ", expression.strip().split("\\s+", -1)),
                 timeZone,
-                read(labels, SkepLabel.SCHEDULE.key(), "", text -> Timetable.parse(text, zone)),
+                isManual(expression)
+                        ? null
+                        : read(labels, SkepLabel.SCHEDULE.key(), "", text -> Timetable.parse(text, zone)),
                 read(labels, SkepLabel.SCHEDULE_OVERLAP.key(), "skip", JobSchedule::overlap),
+                read(labels, SkepLabel.SCHEDULE_MISSED.key(), "run", JobSchedule::skipsMissed),
                 read(labels, SkepLabel.SCHEDULE_TIMEOUT.key(), "0", DurationText::parse),
                 read(labels, SkepLabel.SCHEDULE_HISTORY.key(), "10", JobSchedule::history));
     }
@@ -99,6 +111,16 @@ public record JobSchedule(
     public static boolean hasExtendedSyntax(ServiceSpec spec) {
         String expression = spec.getAnnotations().getLabelsOrDefault(SkepLabel.SCHEDULE.key(), "");
         return IntervalSchedule.matches(expression) || expression.contains("?");
+    }
+
+    /** Returns whether a spec's schedule is {@code @manual} or has several expressions, which level 5 cannot read. */
+    public static boolean hasTriggerSyntax(ServiceSpec spec) {
+        String expression = spec.getAnnotations().getLabelsOrDefault(SkepLabel.SCHEDULE.key(), "");
+        return isManual(expression) || expression.contains(";");
+    }
+
+    private static boolean isManual(String expression) {
+        return expression.strip().equalsIgnoreCase(MANUAL);
     }
 
     /** Returns whether a scheduled job starts no runs, because it is scaled to 0. */
@@ -150,6 +172,13 @@ public record JobSchedule(
             }
         }
         throw new IllegalArgumentException("expected skip, queue or replace; a job has one run at a time");
+    }
+
+    private static boolean skipsMissed(String text) {
+        if (!text.matches("(?i)run|skip")) {
+            throw new IllegalArgumentException("expected run or skip");
+        }
+        return text.equalsIgnoreCase("skip");
     }
 
     private static int history(String text) {

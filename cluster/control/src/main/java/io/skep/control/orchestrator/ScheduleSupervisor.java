@@ -6,6 +6,7 @@ import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobRuns;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.job.RunProgress;
+import io.skep.control.job.Timetable;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Rehearsal;
@@ -37,6 +38,9 @@ public final class ScheduleSupervisor implements Loop {
     private static final Duration SLEEP_MAX = Duration.ofSeconds(10);
 
     private static final Duration RECHECK = Duration.ofSeconds(1);
+
+    /** Longer than an election, so that a new leader still starts the run. */
+    private static final Duration MISSED_AFTER = Duration.ofMinutes(1);
 
     private final NodeLiveness liveness;
     private final SequencedSet<String> toCheck = new LinkedHashSet<>();
@@ -108,14 +112,18 @@ public final class ScheduleSupervisor implements Loop {
             }
         }
         boolean deferred = StackUpdates.defersRuns(transaction.state(), job);
-        if (JobSchedule.isSuspended(job) || Rehearsal.isActive(transaction.state())) {
+        Timetable cron = schedule.cron();
+        if (cron == null) {
+            // The entry never becomes due, and lets the job's tasks be observed.
+            scheduled.put(job.getId(), Instant.MAX);
+        } else if (JobSchedule.isSuspended(job) || Rehearsal.isActive(transaction.state())) {
             // Without handled times, the times that pass meanwhile do not count as missed when it resumes.
             changed.getScheduleBuilder().clearHandled().clearQueued();
-            scheduled.put(job.getId(), schedule.cron().next(wallClock));
+            scheduled.put(job.getId(), cron.next(wallClock));
         } else if (deferred) {
-            scheduled.put(job.getId(), schedule.cron().next(wallClock));
+            scheduled.put(job.getId(), cron.next(wallClock));
         } else {
-            scheduled.put(job.getId(), fireIfDue(transaction.state(), now, changed, schedule));
+            scheduled.put(job.getId(), fireIfDue(transaction.state(), now, changed, schedule, cron));
         }
         if (!deferred && changed.getSchedule().hasQueued() && JobRuns.inProgress(changed.getSchedule()) == null) {
             JobRuns.start(changed, changed.getSchedule().getQueued(), now);
@@ -136,14 +144,15 @@ public final class ScheduleSupervisor implements Loop {
     }
 
     /** Handles the latest scheduled time, and returns the wall clock time of the next check. */
-    private Instant fireIfDue(ClusterState state, Instant now, Service.Builder job, JobSchedule schedule) {
-        HandledTimes handled =
-                new HandledTimes(schedule.cron(), job.getSchedule().getHandledList());
-        Instant time = schedule.cron().latest(wallClock);
+    private Instant fireIfDue(
+            ClusterState state, Instant now, Service.Builder job, JobSchedule schedule, Timetable cron) {
+        HandledTimes handled = new HandledTimes(cron, job.getSchedule().getHandledList());
+        Instant time = cron.latest(wallClock);
         if (handled.contains(time)) {
             return handled.next(wallClock);
         }
-        if (handled.startBefore(time)) {
+        boolean dropped = schedule.skipsMissed() && wallClock.isAfter(time.plus(MISSED_AFTER));
+        if (handled.startBefore(time) && !dropped) {
             boolean running = JobRuns.inProgress(job.getSchedule()) != null;
             if (!running || schedule.overlap() == JobSchedule.Overlap.REPLACE) {
                 JobRuns.start(job, ProtoTimes.timestamp(time), now);

@@ -85,6 +85,7 @@ class LabelRulesTest {
             safe-update | service | rolling | 0 |
             schedule | service | @daily | 4 |
             schedule.history | service | 3 | 0 |
+            schedule.missed | service | skip | 6 |
             schedule.overlap | service | queue | 0 |
             schedule.timeout | service | 1h | 0 |
             schedule.timezone | service | UTC | 0 |
@@ -191,6 +192,11 @@ class LabelRulesTest {
                 .isZero();
         assertThat(level(Rule.parse("schedule | service | @every 1h | 5 |").command()))
                 .isEqualTo(5);
+        for (String schedule : List.of("@manual", "@every 1h; @daily")) {
+            assertThat(level(Rule.parse("schedule | service | " + schedule + " | 6 |")
+                            .command()))
+                    .isEqualTo(6);
+        }
         assertThat(level(Rule.parse("privileged | service | false | 0 |").command()))
                 .isZero();
         assertThat(level(Rule.parse("network-mode | service | none | 5 |").command()))

@@ -127,6 +127,28 @@ class ScheduleSupervisorTest {
     }
 
     @Test
+    void aManualJobRunsOnlyOnRequestAndRecordsTheEnd() {
+        create("", "@Manual");
+        update(spec -> spec.getTaskBuilder().setForceUpdate(1));
+        cluster.advance(MINUTE.multipliedBy(3));
+        assertThat(tasks()).isEmpty();
+        assertThat(why().summary()).contains("has not run yet; runs only on request: skep job run report");
+
+        assertThat(run(false)).isNull();
+        cluster.runUntilIdle();
+        assertThat(runs()).map(JobRun::getState).containsExactly(JobRun.State.SUCCEEDED);
+    }
+
+    @Test
+    void firesAtTheTimesOfEachExpression() {
+        create("", "*/2 * * * *; @every 3m", ".overlap", "replace");
+        for (int minute = 0; minute < 6; minute++) {
+            cluster.advance(MINUTE);
+        }
+        assertThat(minutes()).containsExactly(2L, 3L, 4L, 6L);
+    }
+
+    @Test
     void firesOnScheduleAndNotOnCreateUpdateOrRollback() {
         create();
         update(_ -> {});
@@ -195,6 +217,20 @@ class ScheduleSupervisorTest {
         cluster.changeLeader();
         cluster.runUntilIdle();
         assertThat(minutes()).containsExactly(YEARS.toMinutes());
+    }
+
+    @Test
+    void skipsMissedTimesOnRequestButNotThoseOfAnElection() {
+        create("", "*/10 * * * *", ".missed", "skip");
+        cluster.world.advance(MINUTE.multipliedBy(25));
+        cluster.changeLeader();
+        cluster.runUntilIdle();
+        assertThat(runs()).isEmpty();
+
+        cluster.world.advance(MINUTE.multipliedBy(5).plusSeconds(20));
+        cluster.changeLeader();
+        cluster.runUntilIdle();
+        assertThat(minutes()).containsExactly(30L);
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobRuns;
 import io.skep.control.job.JobSchedule;
+import io.skep.control.job.Timetable;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -80,10 +81,10 @@ public final class JobEndpoints {
             out.text("Overlap", schedule.overlap().id());
             out.number("TimeoutSeconds", schedule.timeout().toSeconds());
             out.number("History", schedule.history());
-            HandledTimes handled =
-                    new HandledTimes(schedule.cron(), job.getSchedule().getHandledList());
             out.flag("Suspended", JobSchedule.isSuspended(job));
-            if (!JobSchedule.isSuspended(job)) {
+            Timetable cron = schedule.cron();
+            if (cron != null && !JobSchedule.isSuspended(job)) {
+                HandledTimes handled = new HandledTimes(cron, job.getSchedule().getHandledList());
                 out.time(
                         "NextRunAt",
                         Times.of(handled.next(clusterProvider.cluster().now())));

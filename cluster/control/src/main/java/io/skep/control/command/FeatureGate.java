@@ -293,6 +293,9 @@ public final class FeatureGate {
     }
 
     private static Feature of(SkepLabel label, ServiceSpec spec) {
+        if (label == SkepLabel.SCHEDULE && JobSchedule.hasTriggerSyntax(spec)) {
+            return new Feature("a manual job, or one with several schedules,", FeatureLevel.OBSERVED_APPS);
+        }
         if (label == SkepLabel.SCHEDULE && JobSchedule.hasExtendedSyntax(spec)) {
             return new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS);
         }

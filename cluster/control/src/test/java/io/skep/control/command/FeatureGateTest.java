@@ -191,6 +191,27 @@ class FeatureGateTest {
                 .containsOnly(6);
     }
 
+    @Test
+    void manualJobsSeveralSchedulesAndSkippingMissedTimesNeedLevelSix() {
+        upgrade("elm", 6);
+        upgrade("ash", 6);
+        assertThat(List.of(
+                        Map.of(SkepLabel.SCHEDULE.key(), "@every 1h"),
+                        Map.of(SkepLabel.SCHEDULE.key(), "@manual"),
+                        Map.of(SkepLabel.SCHEDULE.key(), "@every 1h; @daily"),
+                        Map.of(SkepLabel.SCHEDULE.key(), "@daily", SkepLabel.SCHEDULE_MISSED.key(), "skip")))
+                .extracting(labels -> {
+                    Command.Builder command = Command.newBuilder();
+                    command.getCreateServiceBuilder()
+                            .setSpec(ControlFixtures.spec("report", 1))
+                            .getSpecBuilder()
+                            .getAnnotationsBuilder()
+                            .putAllLabels(labels);
+                    return FeatureGate.admit(leader.state(), () -> leader.members, command.build());
+                })
+                .containsExactly(5, 6, 6, 6);
+    }
+
     private static Command channel(ChannelSettings.Type type) {
         Command.Builder command = Command.newBuilder();
         command.getUpdateNotificationsBuilder().getPutBuilder().setType(type);

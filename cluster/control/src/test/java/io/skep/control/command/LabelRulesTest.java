@@ -192,11 +192,6 @@ class LabelRulesTest {
                 .isZero();
         assertThat(level(Rule.parse("schedule | service | @every 1h | 5 |").command()))
                 .isEqualTo(5);
-        for (String schedule : List.of("@manual", "@every 1h; @daily")) {
-            assertThat(level(Rule.parse("schedule | service | " + schedule + " | 6 |")
-                            .command()))
-                    .isEqualTo(6);
-        }
         assertThat(level(Rule.parse("privileged | service | false | 0 |").command()))
                 .isZero();
         assertThat(level(Rule.parse("network-mode | service | none | 5 |").command()))

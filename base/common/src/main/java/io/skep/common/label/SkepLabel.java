@@ -90,6 +90,22 @@ public enum SkepLabel {
             OPERATOR,
             "at least `1m`; default `1h`",
             "the time between checks"),
+    UPDATE_TIMEOUT(
+            "io.skep.update.timeout",
+            List.of(SERVICE),
+            USER,
+            6,
+            OPERATOR,
+            "at most `24h`; default `5m`",
+            "how long a new image may take to come up"),
+    LISTEN_PORTS(
+            "io.skep.listen-ports",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "up to 16 TCP ports, separated by commas, or `none`",
+            "where a [deployment](../guides/deploy.md#the-verdict) expects its tasks to listen"),
     SAFE_UPDATE(
             "io.skep.safe-update",
             List.of(SERVICE),

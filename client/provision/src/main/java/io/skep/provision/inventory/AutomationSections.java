@@ -92,6 +92,7 @@ public record AutomationSections(
                 .text("timezone", "timezone")
                 .text("min-age", "min-age")
                 .text("interval", "interval")
+                .text("timeout", "timeout")
                 .checked();
     }
 

@@ -10,6 +10,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.ProtoTimes;
 import io.skep.control.update.StackUpdateCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -23,6 +24,7 @@ import io.skep.wire.UpdateImageWatches;
 import io.skep.wire.UpdateImageWatches.Install;
 import io.skep.wire.UpdateImageWatches.RequestCheck;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -103,6 +105,8 @@ final class ImageWatchCommands {
         String image = install.getImage();
         StartStackUpdate.Builder start = StartStackUpdate.newBuilder()
                 .setOrigin(UpdatedImages.shortName(image))
+                .setTimeout(ProtoTimes.toProto(Collections.max(
+                        services.stream().map(each -> each.policy().timeout()).toList())))
                 .setAnnounce(automatic);
         for (WatchedService each : services) {
             if (automatic) {

@@ -8,6 +8,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.ExpectedPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
@@ -189,6 +190,7 @@ final class ServiceCommands {
         ComposeBehaviour.check(spec);
         NearGroups.check(spec);
         UpdateMode.check(spec);
+        ExpectedPorts.check(spec);
         VersionRules.requireCurrent(
                 state, spec, current == null ? ServiceSpec.getDefaultInstance() : current.getSpec());
         ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param mode {@code notify}, {@code digest}, {@code patch} or {@code minor}
  * @param window null if an update may start at any time
+ * @param timeout for the new version to come up, without its start period
  */
-public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Duration minAge, Duration interval) {
+public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Duration minAge, Duration interval, Duration timeout) {
     public static final String PREFIX = SkepLabel.UPDATE.key() + ".";
     private static final List<String> SETTINGS = SkepLabel.serviceKeys(PREFIX).stream()
             .map(ImageUpdatePolicy::setting)
@@ -116,7 +117,16 @@ public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Dura
                                 text -> Optional.ofNullable(UpdateWindow.parse(text, zone)))
                         .orElse(null),
                 read(settings, SkepLabel.UPDATE_MIN_AGE, "0", DurationText::parse),
-                read(settings, SkepLabel.UPDATE_INTERVAL, "1h", ImageUpdatePolicy::parseInterval));
+                read(settings, SkepLabel.UPDATE_INTERVAL, "1h", ImageUpdatePolicy::parseInterval),
+                read(settings, SkepLabel.UPDATE_TIMEOUT, "5m", ImageUpdatePolicy::parseTimeout));
+    }
+
+    private static Duration parseTimeout(String text) {
+        Duration timeout = DurationText.parse(text);
+        if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofHours(24)) > 0) {
+            throw new IllegalArgumentException("expected between 1s and 24h");
+        }
+        return timeout;
     }
 
     private static Duration parseInterval(String text) {

@@ -1,5 +1,6 @@
 package io.skep.control.model;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
@@ -30,12 +31,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The ports on which a deployment expects the tasks of one service to listen: its proxied port, and those of the
- * previous version.
+ * previous version. The label {@link SkepLabel#LISTEN_PORTS} replaces both.
  *
  * <p>A port that is published or proxied is always needed. An owner may close or move another one on purpose. That
  * looks like a start that has not finished, so it is accepted only after the time that a start may take.
  */
 public final class ExpectedPorts {
+    private static final int LISTED_MAX = 16;
+
     /** A node sends the first report within two seconds, unless it cannot check the task. */
     private static final Duration REPORT_WAIT = Duration.ofSeconds(10);
 
@@ -58,6 +61,7 @@ public final class ExpectedPorts {
     private final Service service;
     private final Instant now;
     private final @Nullable Listener previous;
+    private final @Nullable Set<Port> listed;
     private final Set<Port> expected = new LinkedHashSet<>();
 
     public ExpectedPorts(ClusterState state, StackUpdate update, Service service, Instant now) {
@@ -75,8 +79,12 @@ public final class ExpectedPorts {
                 .filter(listener -> listener.getService().equals(name))
                 .findFirst()
                 .orElse(null);
+        this.listed = listed(service.getSpec());
         int proxied = service.getSpec().getTask().getProxyPort();
         if (TaskStates.isJob(service)) {
+            return;
+        } else if (listed != null) {
+            expected.addAll(listed);
             return;
         } else if (proxied != 0 && StackUpdates.isOnTrial(update, service)) {
             expected.add(new Port(proxied, false));
@@ -140,13 +148,47 @@ public final class ExpectedPorts {
         return accepting(task).map(Port::of).collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
+    /**
+     * Checks the label of a spec.
+     *
+     * @throws CommandException if its value is invalid
+     */
+    public static void check(ServiceSpec spec) {
+        String key = SkepLabel.LISTEN_PORTS.key();
+        if (spec.getAnnotations().containsLabels(key) && listed(spec) == null) {
+            throw InvalidLabel.of(
+                    key,
+                    spec.getAnnotations().getLabelsOrThrow(key),
+                    "expected none, or up to " + LISTED_MAX + " TCP ports, separated by commas");
+        }
+    }
+
+    /** Returns null without a valid label. */
+    private static @Nullable Set<Port> listed(ServiceSpec spec) {
+        String value = spec.getAnnotations()
+                .getLabelsOrDefault(SkepLabel.LISTEN_PORTS.key(), "")
+                .strip();
+        if (value.equalsIgnoreCase("none")) {
+            return Set.of();
+        }
+        Set<Port> ports = new LinkedHashSet<>();
+        for (String entry : value.split(",", LISTED_MAX)) {
+            int number = entry.strip().matches("[0-9]{1,5}") ? Integer.parseInt(entry.strip()) : 0;
+            if (number < 1 || number > 65535) {
+                return null;
+            }
+            ports.add(new Port(number, false));
+        }
+        return ports;
+    }
+
     public boolean isEmpty() {
         return expected.isEmpty();
     }
 
     /** Returns whether an empty expectation means that the service opens no port, rather than that nothing is known. */
     public boolean isKnown() {
-        return previous != null;
+        return previous != null || listed != null;
     }
 
     /** Returns whether a running task is known to accept no clients, or its node is about to tell. */
@@ -173,7 +215,7 @@ public final class ExpectedPorts {
         }
         List<Port> missing = new ArrayList<>(expected);
         notOnLoopback(task).forEach(socket -> missing.remove(Port.of(socket)));
-        missing.removeIf(port -> !port.isServedBy(task) && isGivenUp(port, task));
+        missing.removeIf(port -> listed == null && !port.isServedBy(task) && isGivenUp(port, task));
         return missing;
     }
 
@@ -270,7 +312,9 @@ public final class ExpectedPorts {
         TaskSockets sockets = TaskSockets.of(task);
         boolean proxied = missing.contains(new Port(task.getSpec().getProxyPort(), false));
         return "does not listen on " + listMissing(task)
-                + (proxied ? ", where the HTTPS proxy connects" : ", as the previous version did")
+                + (listed != null
+                        ? ", as the label " + SkepLabel.LISTEN_PORTS.key() + " requires"
+                        : proxied ? ", where the HTTPS proxy connects" : ", as the previous version did")
                 + (sockets == null ? "" : "; it " + sockets.describe());
     }
 }

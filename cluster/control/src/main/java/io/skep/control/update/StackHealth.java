@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.ComposeBehaviour;
@@ -141,7 +142,8 @@ final class StackHealth {
             return new Problem(
                     false,
                     name,
-                    verdict.ports().describe(withoutPorts.get()),
+                    verdict.ports().describe(withoutPorts.get()) + "; if that is intended, list its ports in the label "
+                            + SkepLabel.LISTEN_PORTS.key(),
                     withoutPorts.get().getId());
         }
         boolean stuck = !failed && waiting.isPresent() && isStuck(verdict, waiting.get(), all);
@@ -224,7 +226,8 @@ final class StackHealth {
 
     private static String cause(Service service, Task task) {
         if (ComposeBehaviour.hasFinished(service, task)) {
-            return "it exited with 0 instead of listening";
+            return "it exited with 0 instead of listening; if that is intended, add the label "
+                    + SkepLabel.LISTEN_PORTS.key() + "=none";
         } else if (lacksRestartPolicy(task)) {
             return "it exited with 0, and is restarted for ever because it has no restart policy; add restart: \"no\""
                     + " if it should run once, or restart: always";

@@ -64,6 +64,7 @@ class LabelRulesTest {
             group-add | service | video | 4 | --allow group-add:video
             ipc | service | host | 4 | --allow ipc:host
             keep-network-keys-until | swarm | x | 0 | it requires the admin role
+            listen-ports | service | 80 | 0 |
             name | container | wiki | 0 | --allow name:wiki
             name | service | wiki | 0 | --allow name:wiki
             near | service | proxy | 0 |
@@ -94,6 +95,7 @@ class LabelRulesTest {
             update | service | digest | 5 |
             update.interval | service | 1h | 0 |
             update.min-age | service | 1d | 0 |
+            update.timeout | service | 1h | 6 |
             update.timezone | service | UTC | 0 |
             update.window | service | always | 0 |
             versions.keep | config | x | 0 |

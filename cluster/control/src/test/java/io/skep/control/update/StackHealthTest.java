@@ -176,7 +176,7 @@ final class StackHealthTest {
         program("app:2").listens(3000, 0);
         assertGood(5, 7, spec("web", "app:1"));
 
-        assertFails(300, 303, "it listens on 3000/tcp", spec("web", "app:2"));
+        assertFails(300, 303, "list its ports in the label io.skep.listen-ports", spec("web", "app:2"));
         assertGood(40, 43, setting(spec("web", "app:2")));
     }
 
@@ -189,6 +189,19 @@ final class StackHealthTest {
 
         assertGood(40, 43, spec("web", "app:2"));
         assertFails(300, 303, "does not listen on 17001/tcp", spec("web", "app:3"));
+    }
+
+    @Test
+    void theLabelReplacesWhatWasObserved() {
+        String key = SkepLabel.LISTEN_PORTS.key();
+        program("app:1").listens(80, 20).listens(9100, 0);
+        assertGood(23, 26, label(spec("web", "app:1"), key, " 80, 9100"));
+        assertGood(5, 7, label(spec("web", "worker:1"), key, "None"));
+
+        for (String invalid : List.of("", "0", "65536", "80/udp", "80,", "none,80", "1,".repeat(16) + "1")) {
+            assertThat(cluster.rejection(start(label(spec("web", "app:1"), key, invalid))))
+                    .contains("for label io.skep.listen-ports: expected none, or up to 16 TCP ports");
+        }
     }
 
     @Test

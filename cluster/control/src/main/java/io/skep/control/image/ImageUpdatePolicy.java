@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param window null if an update may start at any time
  * @param timeout for the new version to come up, without its start period
  */
-public record ImageUpdatePolicy(String mode, @Nullable UpdateWindow window, Duration minAge, Duration interval, Duration timeout) {
+public record ImageUpdatePolicy(
+        String mode, @Nullable UpdateWindow window, Duration minAge, Duration interval, Duration timeout) {
     public static final String PREFIX = SkepLabel.UPDATE.key() + ".";
     private static final List<String> SETTINGS = SkepLabel.serviceKeys(PREFIX).stream()
             .map(ImageUpdatePolicy::setting)

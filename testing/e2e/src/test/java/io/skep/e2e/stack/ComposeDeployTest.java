@@ -460,7 +460,14 @@ class ComposeDeployTest {
                     deploy: {update_config: {monitor: 500ms}, placement: {constraints: [node.role == worker]}}
                   bound:
                     <<: *base
-                    command: sh -c 'echo -n bound >/tmp/name; until [ -e /go ]; do sleep 0.1; done; httpd -f -p bound:80 -h /tmp'
+                    command:
+                      - sh
+                      - -c
+                      - |
+                        echo -n bound >/tmp/name
+                        until [ -e /go ]; do sleep 0.1; done
+                        # This httpd takes only an address.
+                        httpd -f -p "$$(nslookup -type=a bound | sed -n 's/^Address: //p'):80" -h /tmp
                     ports: ["8029:80"]
                   setup: {<<: *base, command: "true"}
                   idle: {<<: *base, command: sh -c 'trap "exit 0" TERM; sleep 3600 & wait'}

@@ -6,7 +6,6 @@ import io.skep.wire.Annotations;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
-import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
 import java.util.Comparator;
 import java.util.List;
@@ -89,13 +88,6 @@ public final class StackUpdates {
     public static boolean defersRuns(ClusterState state, Service job) {
         StackUpdate update = active(state, job);
         return update != null && update.getProtectsData();
-    }
-
-    /** Returns whether a finished update still has the copies of all its volumes. */
-    public static boolean hasCopies(StackUpdate update) {
-        return update.hasFinishedAt()
-                && update.getNodesCount() > 0
-                && update.getNodesList().stream().allMatch(work -> work.getCopy() == Copy.COMPLETE);
     }
 
     /** Returns the specs that an update may yet apply or restore. */

@@ -111,11 +111,6 @@ public final class KeptCopies {
     static void settle(Transaction transaction, StackUpdate.Builder next) {
         StackUpdate update = next.build();
         StackHistory history = new StackHistory(transaction.state(), update.getStack());
-        if (update.getKeptServicesCount() > 0) {
-            // It was undone only in part, so an operator's rollback still needs its previous specs.
-            history.entry(update.getNumber())
-                    .ifPresent(stored -> next.clearPrevious().addAllPrevious(stored.getPreviousList()));
-        }
         List<String> remaining = volumes(update, Copy.COMPLETE);
         if (!update.getKeptSuffix().isEmpty() && !remaining.isEmpty()) {
             List<String> restored = volumes(update, Copy.RESTORED);

@@ -79,6 +79,11 @@ public final class UpdateRecords {
             }
             update.clearPrevious();
         }
+        StackUpdate stored = transaction.state().stackUpdates().get(update.getId());
+        if (update.getKeptServicesCount() > 0 && stored != null) {
+            // It was undone only in part, so an operator's rollback still needs its previous specs.
+            update.clearPrevious().addAllPrevious(stored.getPreviousList());
+        }
         KeptCopies.settle(transaction, update);
         announce(transaction, now, enter(transaction, now, update, outcome));
     }

@@ -529,13 +529,13 @@ final class StackUpdateTest {
             assertThat(update().getNumber()).isEqualTo(version);
         }
         assertThat(cluster.state().stackUpdates().values())
-                .filteredOn(StackUpdates::hasCopies)
+                .filteredOn(KeptCopies::exists)
                 .hasSize(12);
         pass(1);
         cluster.advance(Duration.ofDays(7));
         pass(1);
         assertThat(performed).filteredOn(VolumeOperation::hasDiscardCheckpoint).hasSize(12);
-        assertThat(cluster.state().stackUpdates().values()).hasSize(10).noneMatch(StackUpdates::hasCopies);
+        assertThat(cluster.state().stackUpdates().values()).hasSize(10).noneMatch(KeptCopies::exists);
     }
 
     private String secretId() {

@@ -72,6 +72,7 @@ final class DirectDeployer {
         Map<String, DeployedService> before = DeployedService.list(api, plan.name());
         List<Failure> failures = submit(before, waiting);
         if (failures.isEmpty()) {
+            RollbackRecord.finish(api, plan.name());
             objects.updateOtherStacks();
             return;
         }

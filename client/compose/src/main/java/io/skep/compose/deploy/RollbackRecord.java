@@ -14,10 +14,13 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The previous state of each object that a deploy changed, in the order of the changes. It stands in for the history on
@@ -64,10 +67,10 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
     /** Returns the record of a stack; empty if it has none. */
     static RollbackRecord read(StackApi api, String stack) throws IOException {
         List<JsonView> configs = configs(api, stack);
-        if (configs.isEmpty()) {
-            return EMPTY;
-        }
-        JsonView config = configs.getLast().at("Spec");
+        return configs.isEmpty() ? EMPTY : read(configs.getLast().at("Spec"));
+    }
+
+    private static RollbackRecord read(JsonView config) throws IOException {
         if (config.text("Data").isEmpty()) {
             throw new IOException("access denied: reading config " + config.text("Name") + " needs the operator role");
         }
@@ -85,12 +88,48 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
                 data);
     }
 
-    /** Stores this record in place of the stack's earlier one. */
+    /** Stores this record in place of the stack's earlier one, whose entries stay if its deploy did not finish. */
     void save(StackApi api, String stack) throws IOException {
         List<JsonView> earlier = configs(api, stack);
+        RollbackRecord first = earlier.isEmpty() || !isUnfinished(earlier.getLast())
+                ? EMPTY
+                : read(earlier.getLast().at("Spec"));
+        new RollbackRecord(
+                        firstOfEach(first.services, services, ServiceEntry::name),
+                        firstOfEach(first.data, data, entry -> entry.kind() + " " + entry.name()))
+                .replace(api, stack, earlier);
+    }
+
+    private static <T> List<T> firstOfEach(List<T> first, List<T> second, Function<T, String> key) {
+        Map<String, T> all = new LinkedHashMap<>();
+        Stream.concat(first.stream(), second.stream()).forEach(entry -> all.putIfAbsent(key.apply(entry), entry));
+        return List.copyOf(all.values());
+    }
+
+    private static boolean isUnfinished(JsonView config) {
+        return config.texts("Spec", "Labels").containsKey(SkepLabel.DEPLOY_UNFINISHED.key());
+    }
+
+    /** Notes that the stack works, so that the next deploy begins a new record. */
+    static void finish(StackApi api, String stack) throws IOException {
+        for (JsonView config : configs(api, stack)) {
+            if (isUnfinished(config)) {
+                Map<String, String> labels = new HashMap<>(config.texts("Spec", "Labels"));
+                labels.remove(SkepLabel.DEPLOY_UNFINISHED.key());
+                api.update(
+                        "/configs/" + config.text("ID"),
+                        Map.of("Name", config.text("Spec", "Name"), "Labels", labels),
+                        "");
+            }
+        }
+    }
+
+    private void replace(StackApi api, String stack, List<JsonView> earlier) throws IOException {
         Map<String, String> labels = new HashMap<>(Map.of(
                 StackModel.NAMESPACE,
                 stack,
+                SkepLabel.DEPLOY_UNFINISHED.key(),
+                "true",
                 SkepLabel.FILES_KEEP.key(),
                 services.stream()
                         .flatMap(entry -> entry.spec().list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts").stream())

@@ -138,6 +138,7 @@ public final class StackDeployer {
             }
             follow(new DeploymentWatch(api, update, waiting, progress, plan, waiter), objects, upgraded);
             if (!upgraded && !waiting.detach()) {
+                RollbackRecord.finish(api, plan.name());
                 objects.updateOtherStacks();
             }
         }

@@ -127,6 +127,7 @@ public final class StackRollback {
         }
         RecordedRollback rollback = new RecordedRollback(api, stack, logins, progress);
         boolean changed = rollback.undo(record);
+        RollbackRecord.finish(api, stack);
         List<Failure> failures = rollback.await(waiting);
         if (!failures.isEmpty()) {
             throw new DeployFailedException("roll back", stack, failures, "the previous specs are restored");

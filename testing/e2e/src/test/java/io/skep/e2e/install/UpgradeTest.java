@@ -138,6 +138,7 @@ class UpgradeTest {
             releasedClient(released, manager, deployment("safe", version, "--safe"));
         }
         assertThat(manager.docker("config", "ls").expect()).contains("plain_skep-rollback-");
+        aNewClientReturnsPastTwoFailures(manager);
         manager.docker("exec", "safe_app.1", "sh", "-c", "echo newer >>/data/rows")
                 .expect();
         List<String> containers = containers("_app");
@@ -164,6 +165,20 @@ class UpgradeTest {
                 .containsExactly("1", "2", "newer");
     }
 
+    private void aNewClientReturnsPastTwoFailures(LabHost manager) throws IOException {
+        manager.skep(deployment("newer", "1")).expect();
+        manager.skep(deployment("newer", "2")).expect();
+        for (String version : List.of("bad3", "bad4")) {
+            assertThat(manager.skep(deployment("newer", version, "--no-rollback"))
+                            .expectFailure())
+                    .contains("newer_app did not come up");
+        }
+        manager.skep("stack", "rollback", "newer").expect();
+        assertThat(contents(manager, "newer")).startsWith("2", "token-2", "word-2");
+        manager.skep("stack", "rm", "newer").expect();
+        Await.untilEquals("its containers", LabSwarm.SOON, List.of(), () -> containers("newer_app"));
+    }
+
     /** Writes a version of a project whose every start adds a row, and returns the arguments that deploy it. */
     private String[] deployment(String stack, String version, String... flags) throws IOException {
         Path directory = lab.state().resolve(stack);
@@ -174,13 +189,13 @@ class UpgradeTest {
                 services:
                   app:
                     image: bb:1
-                    command: sh -c 'echo $$VERSION >>/data/rows; touch /ready; exec sleep 3600'
+                    command: sh -c '[ $${VERSION#bad} = $$VERSION ] || exit; echo $$VERSION >>/data/rows; touch /ready; exec sleep 3600'
                     environment: {VERSION: "%s"}
                     healthcheck: {test: test -e /ready, interval: 500ms, retries: 20}
                     secrets: [token]
                     volumes: ["data:/data", "./conf:/conf:ro", "./settings:/settings"]
                     stop_grace_period: 100ms
-                    deploy: {update_config: {monitor: 500ms}}
+                    deploy: {update_config: {monitor: 500ms}, restart_policy: {delay: 500ms}}
                 volumes: {data: {}}
                 secrets: {token: {file: ./token}}
                 """.formatted(version));

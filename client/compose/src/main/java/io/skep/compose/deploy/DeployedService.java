@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.TaskErrors;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
@@ -102,12 +103,15 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
                 : tasks.stream().anyMatch(task -> state(task).equals("running"));
     }
 
-    /** Whether it has a task that does not run yet, or is restarted after exiting with 0 for lack of a policy. */
+    /** Whether its health check keeps it from running, or it is restarted after exiting with 0 for lack of a policy. */
     boolean needsComposeBehaviour() {
-        return !isJob()
-                && (newestTasks().stream().anyMatch(task -> !state(task).matches("running|complete"))
-                        || (!spec().at(SpecEdits.TASK).has("RestartPolicy")
-                                && tasks.stream().anyMatch(task -> state(task).equals("complete"))));
+        boolean unhealthy = newestTasks().stream().anyMatch(task -> !state(task).matches("running|complete"))
+                && tasks.stream()
+                        .anyMatch(task -> state(task).equals("starting")
+                                || task.text("Status", "Err").contains(TaskErrors.UNHEALTHY));
+        boolean repeats = !spec().at(SpecEdits.TASK).has("RestartPolicy")
+                && tasks.stream().anyMatch(task -> state(task).equals("complete"));
+        return !isJob() && (unhealthy || repeats);
     }
 
     String updateState() {

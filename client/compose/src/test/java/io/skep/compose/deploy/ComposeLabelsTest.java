@@ -41,6 +41,8 @@ class ComposeLabelsTest {
             `` | `` | {} | deploy: {labels: {io.skep.compose: "false"}} | CREATE false
             {} | running | {} | `` | UNCHANGED
             {} | failed running | {} | `` | UNCHANGED
+            {} | failed ready | {} | `` | UNCHANGED
+            {} | pending | {} | `` | UNCHANGED
             {} | running | {TaskTemplate: {ContainerSpec: {User: www}}} | `` | UPDATE true
             {} | failed starting | {} | `` | UPDATE true
             {} | complete running | {} | `` | UPDATE true

@@ -28,6 +28,9 @@ final class AdoptionLab implements AutoCloseable {
     /** Less than the minute after which Docker Engines look for a manager's gossip themselves. */
     private static final Duration OVERLAY_RETURNS = Duration.ofSeconds(20);
 
+    /** A name filter is a regular expression, which the random ID in another task's name can match. */
+    private static final String DATABASE = "-f label=com.docker.swarm.service.name=db";
+
     private static final String DESCRIBE = """
             docker node inspect $(docker node ls -q) --format \
               '{{.ID}} {{.Spec.Role}} {{.Spec.Availability}} {{.Spec.Labels}} {{.Description.Engine.Labels.rack}}' | sort
@@ -171,8 +174,14 @@ final class AdoptionLab implements AutoCloseable {
     /** Runs a script in the container of {@code db}, which must be on the last manager. */
     String inDatabase(String script) {
         return managers.getLast()
-                .shell("docker exec $(docker ps -q -f name=db.1) sh -ec '" + script + "'")
+                .shell("docker exec $(docker ps -q " + DATABASE + ") sh -ec '" + script + "'")
                 .expect();
+    }
+
+    private List<String> databaseContainers() {
+        return managers.getLast()
+                .shell("docker ps --format '{{.Names}} {{.Status}}' " + DATABASE)
+                .lines();
     }
 
     /** Starts the requests to {@code front}, each of which needs DNS and the overlay network between the workers. */
@@ -216,6 +225,12 @@ final class AdoptionLab implements AutoCloseable {
                     .containsExactly(skep, !skep);
         }
         assertThat(workerContainers()).isEqualTo(workerContainers);
+        if (skep) {
+            assertThat(databaseContainers()).hasSize(1);
+        } else {
+            // A Docker manager that has just started lists the tasks as it had stored them.
+            Await.untilMatches("db has one container", SETTLED, this::databaseContainers, all -> all.size() == 1);
+        }
         assertThat(inDatabase(
                         "head -n 1 /data/link; stat -c \"%u:%g %a %h\" /data/rows; cat /run/secrets/password /colour"))
                 .isEqualTo("before\n12:34 640 2\nhunter2blue");
@@ -283,7 +298,7 @@ final class AdoptionLab implements AutoCloseable {
     private String workerContainers() {
         return workers.stream()
                 .map(worker -> worker.shell("docker inspect --format '{{.Id}} {{.State.Pid}} {{.State.StartedAt}}'"
-                                + " $(docker ps -q -f name=web -f name=front -f name=each -f name=alone) | sort")
+                                + " $(docker ps -q -f name=^web -f name=^front -f name=^each -f name=^alone) | sort")
                         .expect())
                 .collect(Collectors.joining("\n"));
     }

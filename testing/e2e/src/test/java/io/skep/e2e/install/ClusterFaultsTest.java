@@ -79,7 +79,7 @@ final class ClusterFaultsTest {
 
     private static List<String> containers(List<DebianHost> hosts) {
         return hosts.stream()
-                .map(host -> host.dockerAsRoot("ps", "-q", "--no-trunc", "--filter=name=web", "--filter=name=db")
+                .map(host -> host.dockerAsRoot("ps", "-q", "--no-trunc", "--filter=name=^web", "--filter=name=^db")
                         .expect())
                 .toList();
     }

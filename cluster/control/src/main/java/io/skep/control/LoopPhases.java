@@ -1,4 +1,5 @@
 package io.skep.control;
+import io.skep.control.volume.ReplicaSupervisor;
 
 import io.skep.control.alias.AliasUpdater;
 import io.skep.control.allocator.Allocator;
@@ -171,6 +172,7 @@ final class LoopPhases {
         return List.of(
                 new BackupMountPinner(state, ids),
                 pinner,
+                new ReplicaSupervisor(state, ids, NodeFit::rejection),
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new AliasUpdater(state),
                 new Allocator(state));

@@ -1,4 +1,5 @@
 package io.skep.notify;
+import io.skep.control.explain.ReplicaFindings;
 
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
@@ -42,6 +43,7 @@ public final class ClusterFindings {
         List<StatusFinding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
         findings.addAll(StackUpdateFindings.of(visible, now));
         findings.addAll(DataFindings.of(state, visible));
+        findings.addAll(ReplicaFindings.of(state, visible));
         findings.addAll(backups(state, visible, administrator, now));
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));

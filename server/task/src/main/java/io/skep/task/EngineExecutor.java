@@ -63,6 +63,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskVolumes volumes;
     private final TaskTrees trees;
     private final VolumeOperator volumeOperator;
+    private final EngineReplicas replicas;
     private final BackupPauses backupPauses;
     private final SharedVolumeAccess sharedVolumes;
     private final ContainerAttachments attachments;
@@ -160,8 +161,9 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.trees = trees;
         this.backupPauses = volumeJobs.pauses();
         this.sharedVolumes = new SharedVolumeAccess(fences);
+        this.replicas = new EngineReplicas(volumesDirectory, execRoot, volumes, containers);
         this.volumeOperator = new EngineVolumeOperator(
-                containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot);
+                containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot, replicas);
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;
@@ -326,6 +328,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     public void stopForShutdown() throws InterruptedException {
         Containers all = containers();
         all.beginShutdown();
+        replicas.abortFrozenWrites();
         List<Callable<@Nullable Void>> withdrawals = new ArrayList<>();
         for (EngineController controller : controllers.values()) {
             withdrawals.add(() -> {
@@ -342,6 +345,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                     controllers.get(container.record().getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""));
             return controller == null ? container.stopTimeout() : controller.gracePeriod();
         });
+        replicas.shutDown();
     }
 
     Containers containers() {
@@ -448,6 +452,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             }
         }
         sharedVolumes.removeAll();
+        replicas.takeAllDown();
         connector = null;
         controllers.clear();
         attachments.setAttacher(null);

@@ -43,6 +43,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final TaskImages images;
     private final Path volumesDirectory;
     private final Path execRoot;
+    private final EngineReplicas replicas;
 
     /** Completes when the cancelled operations have ended and their staging directories are out of the way. */
     private CompletableFuture<?> settled = CompletableFuture.completedFuture(null);
@@ -54,7 +55,9 @@ final class EngineVolumeOperator implements VolumeOperator {
             EngineVolumeJobs jobs,
             TaskImages images,
             Path volumesDirectory,
-            Path execRoot) {
+            Path execRoot,
+            EngineReplicas replicas) {
+        this.replicas = replicas;
         this.volumesDirectory = volumesDirectory;
         this.execRoot = execRoot;
         this.jobs = jobs;
@@ -78,6 +81,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
             case RENAME -> new VolumeRenamer(operation, volumes, users);
+            case REPLICA -> new ReplicaConverter(operation, replicas, passes(operation, context));
             case KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
@@ -130,6 +134,9 @@ final class EngineVolumeOperator implements VolumeOperator {
 
     @Override
     public Execution start(VolumeOperation operation, Context context) {
+        if (operation.hasReplica() && !EngineReplicas.isConversion(operation)) {
+            return replicas.start(operation, context);
+        }
         VolumeWorker worker = worker(operation, context);
         CompletableFuture<?> before = settled;
         CompletableFuture<Void> ended = new CompletableFuture<>();

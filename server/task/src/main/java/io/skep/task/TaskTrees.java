@@ -1,4 +1,6 @@
 package io.skep.task;
+import java.nio.file.Files;
+import io.skep.engine.volume.ReplicaData;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.common.EngineException;
@@ -196,7 +198,10 @@ final class TaskTrees {
         if (shipment.isCache()) {
             files.provideReadOnly(shipment.version(), container.id(), user, earlierCache(task, shipment));
         } else {
-            files.provide(shipment.version(), consumer(task, container, shipment, user), () -> keptDirectory(name));
+            files.provide(shipment.version(), consumer(task, container, shipment, user), () -> keptDirectory(volume));
+            if (ReplicaData.includes(volume)) {
+                volumes.get().replicas().exportOverwritten(volume);
+            }
         }
         for (MountPoint point : container.record().getMountsList()) {
             if (point.getName().equals(name)) {
@@ -247,7 +252,15 @@ final class TaskTrees {
         return Isolation.NONE;
     }
 
-    private Path keptDirectory(String name) {
+    private Path keptDirectory(Volume volume) {
+        if (ReplicaData.includes(volume)) {
+            try {
+                return Files.createDirectories(ReplicaData.overwritten(volume));
+            } catch (IOException e) {
+                throw EngineException.internal("failed to keep the overwritten files: " + e.getMessage(), e);
+            }
+        }
+        String name = volume.getName();
         Volume kept = volumes.get()
                 .create(CreateVolume.newBuilder()
                         .setName(volumes.get().staging().keptName(name))

@@ -1,4 +1,5 @@
 package io.skep.task;
+import io.skep.engine.volume.ReplicaData;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeClaims;
@@ -128,6 +129,13 @@ final class TaskVolumes {
     }
 
     private static void require(VolumeClaim claim, @Nullable Volume volume) throws TaskFailure, IOException {
+        if (!claim.getReplicaId().equals(ReplicaData.idOf(volume))
+                || (volume != null && ReplicaData.includes(volume) && !ReplicaData.isMounted(volume))) {
+            throw TaskFailure.waiting(
+                    claim.getReplicaId().isEmpty()
+                            ? "volume " + claim.getName() + " is still replicated on this node"
+                            : "waiting for this node to mount the replicated volume " + claim.getName());
+        }
         VolumeGeneration mark = volume == null ? null : VolumeGeneration.of(volume);
         VolumeClaims.require(
                 claim,

@@ -1,4 +1,5 @@
 package io.skep.task;
+import io.skep.engine.volume.ReplicaData;
 
 import io.skep.backup.restic.Restic;
 import io.skep.common.ByteSizes;
@@ -58,7 +59,13 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
                 .filter(volume -> volume.getName().equals(name))
                 .findAny()
                 .orElse(null);
-        if (existing == null || VolumeGeneration.isVacant(existing)) {
+        String replicaId = operation.getVolumes(0).getReplicaId();
+        if (!replicaId.equals(ReplicaData.idOf(existing))) {
+            throw new IOException("its replica is not in use; restore the volume to another node with --to");
+        } else if (existing != null && !replicaId.isEmpty()) {
+            var _ = volumes.get().replicas().replace(existing, staged, tasks::requireStopped);
+            return snapshot;
+        } else if (existing == null || VolumeGeneration.isVacant(existing)) {
             VolumeGeneration.markUnclaimed(staging.install(staged, request));
             return snapshot;
         }

@@ -350,9 +350,18 @@ public enum SkepLabel {
             USER,
             4,
             OPERATOR,
-            "`pinned`, `ephemeral`, `shared`",
-            "overrides the [volume policy](../guides/volumes.md#pin-volumes); `shared` puts it on the [cluster"
+            "`pinned`, `replicated`, `ephemeral`, `shared`",
+            "overrides the [volume policy](../guides/volumes.md#pin-volumes); `replicated` keeps a [second"
+                    + " copy](../guides/replicated-volumes.md), and needs level 6; `shared` puts it on the [cluster"
                     + " file system](../guides/shared-volumes.md)"),
+    VOLUME_SIZE(
+            "io.skep.volume.size",
+            List.of(LabelTarget.VOLUME),
+            USER,
+            6,
+            OPERATOR,
+            "a size; default `2G`",
+            "the space that a [replicated volume](../guides/replicated-volumes.md#size) takes at least"),
     VOLUME_WRITERS(
             "io.skep.volume.writers",
             List.of(LabelTarget.VOLUME),

@@ -9,7 +9,7 @@ import picocli.CommandLine.Spec;
 /** {@code skep node}: the node operations that the docker CLI lacks. */
 @Command(
         name = "node",
-        description = "Rebalance tasks, preview drains, and set how the cluster reacts to nodes that come and go.",
+        description = "Rebalance tasks, preview drains and losses, and set how the cluster reacts to nodes that come and go.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep node rebalance --dry-run",
         mixinStandardHelpOptions = true)
@@ -23,6 +23,7 @@ public final class NodeCommand implements Runnable {
         return new CommandLine(new NodeCommand())
                 .addSubcommand(new NodePolicyCommand(terminal))
                 .addSubcommand(new NodePreviewDrainCommand(terminal))
+                .addSubcommand(new NodePreviewLossCommand(terminal))
                 .addSubcommand(new RebalanceCommand(terminal));
     }
 

@@ -41,6 +41,7 @@ public final class VolumeCommand implements Runnable {
                 .addSubcommand(new VolumePolicyCommand(terminal))
                 .addSubcommand(new VolumeReleaseCommand(terminal))
                 .addSubcommand(new VolumeRenameCommand(terminal))
+                .addSubcommand(new VolumeReplicateCommand(terminal))
                 .addSubcommand(new VolumeRestoreCommand(terminal))
                 .addSubcommand(new VolumeRemoveCommand(terminal));
     }

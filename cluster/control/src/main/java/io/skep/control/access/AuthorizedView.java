@@ -165,6 +165,12 @@ public final class AuthorizedView implements ClusterState.View {
         if (volume.hasJob()) {
             shown.getJobBuilder().clearDumps().clearError();
         }
+        if (volume.getReplication().hasPair()) {
+            shown.getReplicationBuilder().getPairBuilder().clearSecret();
+        }
+        if (volume.getReplication().getRetiredCount() > 0) {
+            shown.getReplicationBuilder().getRetiredBuilderList().forEach(replica -> replica.getPairBuilder().clearSecret());
+        }
         return shown.build();
     }
 

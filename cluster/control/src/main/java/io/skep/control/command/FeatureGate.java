@@ -73,6 +73,7 @@ public final class FeatureGate {
     private record Feature(String name, int level) {}
 
     private static final Feature PROXY = new Feature("the HTTPS proxy", FeatureLevel.APPLICATIONS);
+    private static final Feature REPLICATION = new Feature("a replicated volume", FeatureLevel.OBSERVED_APPS);
 
     private FeatureGate() {}
 
@@ -268,7 +269,9 @@ public final class FeatureGate {
     }
 
     private static @Nullable Feature of(UpdateVolume change) {
-        if (change.hasRename()) {
+        if (change.hasReplicate()) {
+            return REPLICATION;
+        } else if (change.hasRename()) {
             return new Feature("renaming a volume", FeatureLevel.OBSERVED_APPS);
         }
         return change.getPolicy() == VolumeSettings.Policy.PINNED || change.hasAdopt()
@@ -298,6 +301,10 @@ public final class FeatureGate {
         }
         if (label == SkepLabel.SCHEDULE && JobSchedule.hasExtendedSyntax(spec)) {
             return new Feature("a schedule with @every or ?", FeatureLevel.APPLICATIONS);
+        }
+        if (label == SkepLabel.VOLUME
+                && spec.getTask().getContainer().getMountsList().stream().anyMatch(NamedMount::asksForReplicas)) {
+            return REPLICATION;
         }
         if (label == SkepLabel.UPDATE && ImageUpdatePolicy.hasExtendedTag(spec)) {
             return new Feature("patch or minor on a tag of this form", FeatureLevel.OBSERVED_APPS);

@@ -1,4 +1,6 @@
 package io.skep.control.command;
+import io.skep.control.volume.ReplicaCommands;
+import io.skep.control.volume.Replicas;
 
 import io.skep.control.data.DataCommands;
 import io.skep.control.model.CommandException;
@@ -50,10 +52,7 @@ final class VolumeCommands {
                 if (onlyRemembered) {
                     DataCommands.forget(transaction, name, "");
                 } else {
-                    VolumeRecords.requireUnused(
-                            transaction.state(),
-                            require(transaction.state(), command).getName());
-                    transaction.remove(Kind.VOLUME, name);
+                    remove(transaction, require(transaction.state(), command));
                 }
             }
             case REMOVE_COPY -> {
@@ -64,6 +63,8 @@ final class VolumeCommands {
                     removeCopy(transaction, command);
                 }
             }
+            case REPLICATE ->
+                ReplicaCommands.replicate(transaction, find(transaction.state(), command), command.getReplicate());
             case CHECK -> {
                 // The loops receive the survey of every accepted command.
             }
@@ -73,6 +74,15 @@ final class VolumeCommands {
             case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(command.getName());
+    }
+
+    private static void remove(Transaction transaction, VolumeRecord volume) {
+        VolumeRecords.requireUnused(transaction.state(), volume.getName());
+        if (Replicas.hasReplicas(volume)) {
+            ReplicaCommands.remove(transaction, volume);
+        } else {
+            transaction.remove(Kind.VOLUME, volume.getName());
+        }
     }
 
     private static void setPolicy(Transaction transaction, VolumeSettings.Policy policy) {
@@ -123,6 +133,10 @@ final class VolumeCommands {
             return;
         }
         VolumeRecord volume = require(state, command);
+        if (Replicas.isHolder(volume, node.getId())) {
+            ReplicaCommands.adopt(transaction, now, volume, node);
+            return;
+        }
         if (volume.getStaleCopiesList().stream()
                 .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(node.getId()))) {
             throw new CommandException(
@@ -146,7 +160,9 @@ final class VolumeCommands {
     private static void removeCopy(Transaction transaction, UpdateVolume command) {
         VolumeRecord volume = require(transaction.state(), command);
         String nodeId = command.getRemoveCopy().getNodeId();
-        if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
+        if (Replicas.hasReplicas(volume)) {
+            ReplicaCommands.removeKept(transaction, VolumeRecords.withoutCopy(volume, nodeId), nodeId);
+        } else if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
             transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, nodeId));
         }
         if (!nodeId.equals(volume.getNodeId())) {
@@ -158,12 +174,17 @@ final class VolumeCommands {
     }
 
     private static VolumeRecord require(ClusterState state, UpdateVolume command) {
+        VolumeRecord volume = find(state, command);
+        VolumeRecords.requireNotHeld(volume);
+        return volume;
+    }
+
+    private static VolumeRecord find(ClusterState state, UpdateVolume command) {
         VolumeRecord volume = state.volumes().get(command.getName());
         if (volume == null) {
             throw new CommandException(
                     Code.NOT_FOUND, "volume " + command.getName() + " is not pinned; see \"skep volume ls\"");
         }
-        VolumeRecords.requireNotHeld(volume);
         return volume;
     }
 }

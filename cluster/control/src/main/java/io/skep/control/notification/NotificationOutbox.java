@@ -23,7 +23,12 @@ public final class NotificationOutbox {
      */
     public static void post(
             Transaction transaction, Instant now, String stack, String message, List<String> details, String fix) {
-        String headline = StackUpdates.title(stack) + ": " + message;
+        announce(transaction, now, StackUpdates.title(stack) + ": " + message, details, fix);
+    }
+
+    /** Like {@link #post}, for a notice whose headline names its subject. */
+    public static void announce(
+            Transaction transaction, Instant now, String headline, List<String> details, String fix) {
         Notification notice = NotificationText.message(
                 Notification.Event.NOTICE,
                 fix.isEmpty() ? Notification.Severity.INFO : Notification.Severity.WARNING,

@@ -1,4 +1,5 @@
 package io.skep.control.update;
+import io.skep.control.volume.Replicas;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.DependencyCheck;
@@ -215,6 +216,7 @@ final class StackHealth {
                 .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
                 .anyMatch(volume -> VolumeJobs.isActive(volume)
                         || VolumeRenames.isActive(volume)
+                        || Replicas.isConverting(volume)
                         // A move waits for the update that has reserved its volume.
                         || (VolumeRecords.isMoving(volume) && !VolumeRecords.isReserved(volume)));
     }

@@ -1,4 +1,5 @@
 package io.skep.control.update;
+import io.skep.control.volume.Replicas;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.isolation.IsolationCheck;
@@ -167,6 +168,8 @@ final class UpdatePlan {
             Node owner = before.nodes().get(volume.getNodeId());
             if (VolumeRecords.isMoving(volume) || VolumeJobs.isActive(volume) || VolumeRecords.isReserved(volume)) {
                 return "a backup, restore or move of volume " + volume.getName();
+            } else if (Replicas.isConverting(volume) && owner != null) {
+                return "the conversion of volume " + volume.getName();
             } else if (VolumeRenames.isActive(volume)) {
                 return "the rename of volume " + volume.getRename().getFrom();
             } else if (owner == null || !Nodes.isAvailable(owner)) {

@@ -1,4 +1,5 @@
 package io.skep.control.volume;
+import io.skep.wire.ReplicaPair;
 
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -124,6 +125,23 @@ final class Move {
                                 .build());
     }
 
+    /** The new epoch voids an earlier attempt's report that the primary has stepped down. */
+    void startDemotion() {
+        write(enter(Phase.FINAL_COPY), volume -> Replicas.enter(volume, ReplicaPair.State.IN_SYNC, now));
+    }
+
+    void completeSwitchover() {
+        ClusterState state = transaction.state();
+        write(completed(), volume -> Replicas.swapped(state, released(volume), ReplicaPair.State.IN_SYNC, now));
+        for (VolumeRecord after : records(transaction.state(), move)) {
+            UpdateOperations.follow(transaction, Objects.requireNonNull(state.volumes().get(after.getName())), after);
+        }
+    }
+
+    private VolumeMove.Builder completed() {
+        return enter(Phase.COMPLETED).clearError().clearDraining().clearTasksStay().clearFailedTargetIds();
+    }
+
     private void complete() {
         ClusterState state = transaction.state();
         Node target = state.nodes().get(move.getTargetId());
@@ -134,11 +152,7 @@ final class Move {
         }
         Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
         write(
-                enter(Phase.COMPLETED)
-                        .clearError()
-                        .clearDraining()
-                        .clearTasksStay()
-                        .clearFailedTargetIds(),
+completed(),
                 volume -> StaleCopyReaper.withExpiry(
                         VolumeRecords.withOwner(state, released(volume), target, now), move.getSourceId(), expiry));
     }

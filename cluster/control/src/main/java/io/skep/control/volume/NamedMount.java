@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     public static final String PINNED = "pinned";
+    public static final String REPLICATED = "replicated";
     public static final String EPHEMERAL = "ephemeral";
 
     /** Returns the mounts of a task. */
@@ -124,7 +125,11 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns whether a mount's label asks for a volume record, whatever the policy. */
     public static boolean asksForRecord(Mount mount) {
-        return label(mount).equals(PINNED) || label(mount).equals(SharedVolumeTerms.SHARED);
+        return label(mount).equals(PINNED) || asksForReplicas(mount) || label(mount).equals(SharedVolumeTerms.SHARED);
+    }
+
+    public static boolean asksForReplicas(Mount mount) {
+        return label(mount).equals(REPLICATED);
     }
 
     static String label(Mount mount) {

@@ -46,6 +46,7 @@ public final class NewerCopies {
             VolumeRecord volume = transaction.state().volumes().get(mark.getName());
             if (volume != null
                     && volume.getKind() == VolumeRecord.Kind.PINNED
+                    && !Replicas.isReplicated(volume)
                     && volume.getUid().equals(mark.getUid())
                     && copies.isUnknown(volume, mark.getGeneration())) {
                 copies.apply(volume, mark.getGeneration());

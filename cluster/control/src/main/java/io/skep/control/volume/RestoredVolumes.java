@@ -43,7 +43,9 @@ public final class RestoredVolumes {
                     .setNext(nextGeneration(volume) + lost.toSeconds())
                     .clearUsed();
         }
-        return idle.build();
+        return Replicas.hasReplicas(volume)
+                ? Replicas.restored(Replicas.isReplicated(volume) ? idle.clearRestored().build() : idle.build(), lost)
+                : idle.build();
     }
 
     static long nextGeneration(VolumeRecord volume) {

@@ -1,4 +1,5 @@
 package io.skep.control.volume;
+import io.skep.wire.VolumeRecord;
 
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -89,6 +90,42 @@ public final class UpdateOperations {
 
     private static List<String> names(NodeWork work) {
         return work.getVolumesList().stream().map(VolumeClaim::getName).toList();
+    }
+
+    /** Gives the kept copies of a volume the generation and the node to which its checkpoints have gone with it. */
+    static void follow(Transaction transaction, VolumeRecord before, VolumeRecord after) {
+        for (StackUpdate update : transaction.state().stackUpdates().values()) {
+            for (int i = 0; update.hasFinishedAt() && i < update.getNodesCount(); i++) {
+                NodeWork work = update.getNodes(i);
+                int at = names(work).indexOf(before.getName());
+                if (at >= 0
+                        && work.getCopy() == Copy.COMPLETE
+                        && work.getNodeId().equals(before.getNodeId())
+                        && work.getVolumes(at).getUid().equals(before.getUid())
+                        && work.getVolumes(at).getGeneration() == before.getGeneration()) {
+                    transaction.put(Kind.STACK_UPDATE, moved(update, i, at, after));
+                    break;
+                }
+            }
+        }
+    }
+
+    private static StackUpdate moved(StackUpdate update, int workIndex, int claimIndex, VolumeRecord volume) {
+        StackUpdate.Builder next = update.toBuilder();
+        NodeWork.Builder from = next.getNodesBuilder(workIndex).removeVolumes(claimIndex);
+        NodeWork.Builder to = next.getNodesBuilderList().stream()
+                .filter(work -> work.getNodeId().equals(volume.getNodeId()) && work.getCopy() == Copy.COMPLETE)
+                .findFirst()
+                .orElseGet(() -> next.addNodesBuilder()
+                        .setNodeId(volume.getNodeId())
+                        .setCopy(Copy.COMPLETE)
+                        .setBytes(0));
+        to.addVolumes(VolumeRecords.newClaim(volume, List.of()));
+        if (from.getVolumesCount() == 0) {
+            to.setBytes(to.getBytes() + from.getBytes());
+            next.removeNodes(workIndex);
+        }
+        return next.build();
     }
 
     /** Applies a report, and returns whether its operation was current. */

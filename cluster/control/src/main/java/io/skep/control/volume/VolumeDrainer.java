@@ -157,10 +157,11 @@ public final class VolumeDrainer implements Loop {
         }
     }
 
-    /** Returns the node with the fewest tasks and incoming volumes among those that can take a group, or null. */
+    /** Returns a node that can take a group, or null: its standby, or the one with the fewest tasks and incoming volumes. */
     private @Nullable Node bestTarget(
             ClusterState state, VolumeGroup group, List<String> excluded, Map<String, Integer> incoming) {
         record Candidate(Node node, long load) {}
+        String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
         return state.nodes().values().stream()
                 .filter(node -> !excluded.contains(node.getId()))
                 .map(node -> new Candidate(
@@ -169,7 +170,8 @@ public final class VolumeDrainer implements Loop {
                                 + state.tasksOfNode(node.getId()).stream()
                                         .filter(TaskStates::isDesired)
                                         .count()))
-                .sorted(Comparator.comparingLong(Candidate::load)
+                .sorted(Comparator.comparing((Candidate candidate) -> !candidate.node().getId().equals(standbyId))
+                        .thenComparingLong(Candidate::load)
                         .thenComparing(candidate -> candidate.node().getId()))
                 .map(Candidate::node)
                 .filter(node -> group.rejection(state, node, check) == null)

@@ -1,4 +1,5 @@
 package io.skep.control.volume;
+import java.util.Objects;
 
 import io.skep.common.ShellWords;
 import io.skep.control.model.NetworkGroups;
@@ -106,6 +107,20 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
         }
     }
 
+    /** Returns the same group with its records from a later state. */
+    VolumeGroup in(ClusterState later) {
+        return new VolumeGroup(
+                sourceId,
+                volumes.stream()
+                        .map(volume -> Objects.requireNonNull(later.volumes().get(volume.getName())))
+                        .toList(),
+                tasks);
+    }
+
+    boolean isReplicated() {
+        return volumes.stream().anyMatch(Replicas::isReplicated);
+    }
+
     /** Returns why the volumes cannot move to any node now, or null. */
     @Nullable
     String obstacle(ClusterState state) {
@@ -118,6 +133,10 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
             } else if (!volume.getHostPath().isEmpty()) {
                 return "Skep does not move the host path " + volume.getHostPath()
                         + "; back it up, and run \"skep volume restore " + name + " --to NODE\"";
+            } else if (Replicas.isConverting(volume)) {
+                return "volume " + name + " is being converted; try again afterwards";
+            } else if (isReplicated() && !Replicas.isReplicated(volume)) {
+                return "replicated and pinned volumes cannot move together; run \"skep volume replicate " + name + "\"";
             } else if (volume.getAmbiguous()) {
                 return "volume " + name + " exists on several nodes; choose one with \"skep volume adopt " + name
                         + " --node NODE\"";
@@ -149,6 +168,13 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
             return "it is " + (isDrained(target) ? "drained" : "paused") + "; activate it, or choose another node";
         }
         for (VolumeRecord volume : volumes) {
+            if (Replicas.isReplicated(volume)) {
+                String older = Replicas.unsupported(target);
+                String problem = older == null ? StandbyChoice.occupied(volume, target) : "it " + older;
+                if (problem != null) {
+                    return problem;
+                }
+            }
             for (StaleCopy copy : volume.getStaleCopiesList()) {
                 boolean ofThisMove = VolumeRecords.isMoving(volume) && !copy.getDeleting();
                 if (!copy.getNodeId().equals(target.getId()) || ofThisMove) {
@@ -194,7 +220,9 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                 .setSince(ProtoTimes.timestamp(now))
                 .setDraining(draining)
                 .setTasksStay(tasksStay);
-        if (!move.hasRetention()) {
+        if (isReplicated()) {
+            move.setSwitchover(true).setRetention(ProtoTimes.toProto(Duration.ZERO));
+        } else if (!move.hasRetention()) {
             move.setRetention(ProtoTimes.toProto(RETENTION_DEFAULT));
         }
         for (VolumeRecord volume : volumes) {

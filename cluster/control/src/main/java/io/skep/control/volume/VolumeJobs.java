@@ -195,7 +195,8 @@ public final class VolumeJobs {
         return VolumeOperation.newBuilder()
                 .setId(volume.getJob().getId())
                 .setNodeId(volume.getJob().getNodeId())
-                .addVolumes(VolumeRecords.newClaim(volume, List.of()))
+                .addVolumes(VolumeRecords.newClaim(volume, List.of()).toBuilder()
+                        .setReplicaId(isInReplica(volume) ? Replicas.pair(volume).getId() : ""))
                 .setJob(VolumeJobOrder.newBuilder()
                         .setJob(volume.getJob())
                         .setRepository(settings.getRepository())
@@ -207,6 +208,11 @@ public final class VolumeJobs {
                                         : volume.getGeneration())
                         .putAllLabels(labels(volume)))
                 .build();
+    }
+
+    /** A restore to any node but the primary begins a pinned volume, which is then converted. */
+    private static boolean isInReplica(VolumeRecord volume) {
+        return Replicas.isReplicated(volume) && volume.getJob().getNodeId().equals(volume.getNodeId());
     }
 
     /** The label makes a node use the shared directory. The record lacks it if the services mount only the name. */
@@ -263,7 +269,12 @@ public final class VolumeJobs {
         }
         VolumeRecord.Builder next;
         if (job.getRestore()) {
-            next = ended(VolumeRecords.withOwner(state, volume, node, now), Phase.SUCCEEDED, now);
+            next = ended(
+                    isInReplica(volume)
+                            ? Replicas.nextGeneration(state, volume, node.getId())
+                            : VolumeRecords.withOwner(state, volume, node, now),
+                    Phase.SUCCEEDED,
+                    now);
             if (SharedVolumeRules.isShared(volume)) {
                 next.setFileSystemId(SharedVolumeRules.fileSystemId(node));
             }

@@ -1,4 +1,7 @@
 package io.skep.control.volume;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
@@ -11,6 +14,8 @@ import io.skep.wire.ServiceSpec;
 
 /** Validates the label {@link SkepLabel#VOLUME} and the {@link MountLabels} in a service spec. */
 public final class VolumeLabels {
+    private static final Pattern SIZE = Pattern.compile("([0-9]{1,9}) ?([mgt])(?:i?b)?");
+
     private VolumeLabels() {}
 
     /**
@@ -30,21 +35,38 @@ public final class VolumeLabels {
                         "invalid value \"" + writers + "\" for label " + SkepLabel.VOLUME_WRITERS.key()
                                 + ": use one or many");
             }
+            String size = mount.getVolumeOptions().getLabelsMap().get(SkepLabel.VOLUME_SIZE.key());
+            if (size != null && sizeBytes(size) == 0) {
+                throw invalid(
+                        mount,
+                        "invalid value \"" + size + "\" for label " + SkepLabel.VOLUME_SIZE.key()
+                                + ": use a size from 128M to 64T, such as 20G");
+            }
             if (!mount.getVolumeOptions().containsLabels(SkepLabel.VOLUME.key())) {
                 continue;
             }
             String value = NamedMount.label(mount);
             switch (value) {
                 case NamedMount.EPHEMERAL -> {}
-                case NamedMount.PINNED -> checkPinnable(spec, mount);
+                case NamedMount.PINNED, NamedMount.REPLICATED -> checkPinnable(spec, mount);
                 case SharedVolumeTerms.SHARED -> checkShareable(spec, mount);
                 default ->
                     throw invalid(
                             mount,
                             "invalid value \"" + value + "\" for label " + SkepLabel.VOLUME.key()
-                                    + ": use pinned, shared or ephemeral");
+                                    + ": use pinned, replicated, shared or ephemeral");
             }
         }
+    }
+
+    /** Returns the value of {@link SkepLabel#VOLUME_SIZE}, or 0 if it is invalid. */
+    static long sizeBytes(String value) {
+        Matcher size = SIZE.matcher(value.strip().toLowerCase(Locale.ROOT));
+        if (!size.matches()) {
+            return 0;
+        }
+        long mebibytes = Long.parseLong(size.group(1)) << (10 * "mgt".indexOf(size.group(2)));
+        return mebibytes < 128 || mebibytes > 64L << 20 ? 0 : mebibytes << 20;
     }
 
     private static void checkValue(ServiceSpec spec, String label, String only) {

@@ -125,6 +125,8 @@ public final class VolumeMover implements Loop {
             move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + " was drained");
         } else if (down != null) {
             awaitNode(move, state, now, "node " + DisplayFormat.name(down) + " is down");
+        } else if (state.getSwitchover()) {
+            Switchover.advance(transaction, now, state, check);
         } else if (state.getPhase() == Phase.WAITING) {
             startAttempt(cluster, move, state, now, running);
         } else if (state.getPhase() == Phase.COPYING && state.getCaughtUp()) {
@@ -190,7 +192,7 @@ public final class VolumeMover implements Loop {
     }
 
     /** Tasks on other nodes, which may be down, use other copies. */
-    private static boolean haveStopped(ClusterState cluster, VolumeMove move) {
+    static boolean haveStopped(ClusterState cluster, VolumeMove move) {
         return Move.names(move).stream()
                 .flatMap(name -> VolumeRecords.activeTasks(cluster, name).stream())
                 .noneMatch(task -> task.getNodeId().equals(move.getSourceId()));

@@ -55,6 +55,9 @@ public final class VolumeOperations {
         if (rename != null) {
             operations.add(rename);
         }
+        if (Replicas.hasReplicas(volume)) {
+            ReplicaOperations.add(state, volume, operations);
+        }
         for (StaleCopy copy : volume.getStaleCopiesList()) {
             if (copy.getDeleting()) {
                 operations.add(VolumeOperation.newBuilder()
@@ -75,7 +78,7 @@ public final class VolumeOperations {
     }
 
     private static void addMove(ClusterState state, VolumeMove move, List<VolumeOperation> operations) {
-        if (move.getAttempt() == 0) {
+        if (move.getAttempt() == 0 || move.getSwitchover()) {
             return;
         }
         boolean waiting = move.getPhase() == VolumeMove.Phase.WAITING;
@@ -125,7 +128,7 @@ public final class VolumeOperations {
                         .orElse(null);
     }
 
-    /** Applies a node's report. The result has the operation's ID, or none if the operation was not current. */
+    /** Applies a node's report. The result has the operation's ID, or none if it was not current or is refused. */
     public static CommandResult report(Transaction transaction, Instant now, VolumeReport received) {
         ClusterState state = transaction.state();
         String error = received.getError();
@@ -149,6 +152,14 @@ public final class VolumeOperations {
             case JOB -> VolumeJobs.report(transaction, now, volume, report);
             case RENAME -> VolumeRenames.report(transaction, now, volume.getRename(), report);
             case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
+            case REPLICA -> {
+                if (!ReplicaOperations.report(transaction, now, volume, operation.getReplica(), report)) {
+                    return CommandResults.ofId("");
+                }
+            }
+            case PULL -> {
+                // A standby that has failed to pull an image tries again when it gets the task.
+            }
             default ->
                 throw new IllegalStateException("operation " + operation.getId() + " is not derived from a volume");
         }

@@ -200,6 +200,7 @@ public final class VolumePinner implements Loop {
         ClusterState state = transaction.state();
         if (mount.isEphemeral()) {
             if (!volume.hasHold()
+                    && !Replicas.hasReplicas(volume)
                     && !SharedVolumeRules.isShared(volume)
                     && !turn.uses.anyUser(
                             state, service, mount, use -> !use.mount().isEphemeral())) {

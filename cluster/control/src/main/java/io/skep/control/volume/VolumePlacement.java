@@ -144,6 +144,10 @@ public final class VolumePlacement {
                     new Choice("rename it back", "skep volume rename " + volume.getRenamedTo() + " " + name),
                     release(volume));
         }
+        VolumeObstacle replicated = ReplicaStatus.obstacle(state, volume);
+        if (replicated != null) {
+            return replicated;
+        }
         VolumeObstacle restored = RestoredVolumes.obstacle(state, volume);
         if (restored != null) {
             return restored;

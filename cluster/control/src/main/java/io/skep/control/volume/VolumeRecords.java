@@ -58,7 +58,7 @@ public final class VolumeRecords {
 
     /** Returns the next generation of a volume, without owner and data. The previous owner's copy becomes stale. */
     public static VolumeRecord released(ClusterState state, VolumeRecord volume, Instant now) {
-        VolumeRecord.Builder next = volume.toBuilder()
+        VolumeRecord.Builder next = Replicas.abandoned(volume).toBuilder()
                 .clearNodeId()
                 .clearNodeName()
                 .clearAmbiguous()
@@ -73,7 +73,7 @@ public final class VolumeRecords {
             if (NodeCapabilities.managersSupport(state, FeatureLevel.APPLICATIONS)) {
                 next.setDataGeneration(next.getGeneration());
             }
-        } else if (state.nodes().get(volume.getNodeId()) != null) {
+        } else if (state.nodes().get(volume.getNodeId()) != null && !Replicas.isReplicated(volume)) {
             next.addStaleCopies(StaleCopy.newBuilder()
                     .setNodeId(volume.getNodeId())
                     .setGeneration(volume.getGeneration())
@@ -103,6 +103,7 @@ public final class VolumeRecords {
     public static boolean isOnlyOldName(VolumeRecord volume) {
         return !volume.getRenamedTo().isEmpty()
                 && volume.getStaleCopiesCount() == 0
+                && !Replicas.hasReplicas(volume)
                 && !volume.hasHold()
                 && !VolumeJobs.isActive(volume)
                 && !isReserved(volume);
@@ -142,6 +143,7 @@ public final class VolumeRecords {
                 .setKind(volume.getKind())
                 .setData(volume.getData())
                 .setHostPath(volume.getHostPath())
+                .setReplicaId(Replicas.claimedId(volume))
                 .setWriter(mounts.stream().anyMatch(mount -> mount.name().equals(volume.getName()) && mount.isWriter()))
                 .build();
     }
@@ -227,6 +229,11 @@ public final class VolumeRecords {
                     Code.FAILED_PRECONDITION,
                     "volume " + volume.getName() + " is being moved; wait, or run \"skep volume move "
                             + volume.getName() + " --cancel\"");
+        }
+        if (Replicas.isConverting(volume) && !volume.getNodeId().isEmpty()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "volume " + volume.getName() + " is being converted; try again when \"skep volume replicate\" is done");
         }
         if (volume.hasHold()) {
             throw new CommandException(

@@ -124,6 +124,8 @@ public final class VolumeRenames {
             return subject + " is shared; stop its services, and move the files in shared-volume-root";
         } else if (!volume.getHostPath().isEmpty()) {
             return subject + " is the host path " + volume.getHostPath() + "; use skep volume import or export";
+        } else if (Replicas.hasReplicas(volume)) {
+            return subject + " is replicated; run \"skep volume replicate --undo " + volume.getName() + "\" first";
         } else if (VolumeJobs.isActive(volume)) {
             return subject + " is being backed up or restored; try again afterwards";
         }

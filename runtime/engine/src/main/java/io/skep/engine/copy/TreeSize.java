@@ -12,7 +12,7 @@ import java.util.SortedMap;
  * @param files entries of all types
  */
 public record TreeSize(long bytes, long files) {
-    static TreeSize of(SortedMap<String, Path> roots) throws IOException {
+    public static TreeSize of(SortedMap<String, Path> roots) throws IOException {
         Counter counter = new Counter();
         TreeWalker.visitRoots(roots, counter);
         return new TreeSize(counter.bytes, counter.files);

@@ -62,7 +62,7 @@ final class LocalDriver implements VolumeDriver {
         List<Volume> volumes = new ArrayList<>();
         try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             for (Path volume : each) {
-                if (volume.endsWith(VolumeStaging.DIRECTORY)) {
+                if (volume.endsWith(VolumeStaging.DIRECTORY) || volume.endsWith(ReplicaData.DIRECTORY)) {
                     continue;
                 }
                 try {
@@ -139,6 +139,26 @@ final class LocalDriver implements VolumeDriver {
         return volume;
     }
 
+    /** See {@link Volumes#replaceLocal}. The record is written first, so that a crash leaves a volume or none. */
+    Volume replace(Volume requested, @Nullable Path data, @Nullable Path replacement) throws IOException {
+        Path home = directory.resolve(requested.getName());
+        Volume volume = requested.toBuilder()
+                .setScope("local")
+                .setMountpoint((data == null ? home.resolve(DATA) : data).toString())
+                .build();
+        if (Files.exists(home)) {
+            remove(volume, true);
+        }
+        Path prepared = replacement == null ? Files.createDirectory(home) : replacement;
+        Files.setAttribute(prepared, "unix:mode", 0701);
+        AtomicFiles.write(prepared.resolve(RECORD), volume.toByteArray());
+        if (replacement != null) {
+            Files.move(replacement, home, StandardCopyOption.ATOMIC_MOVE);
+        }
+        DiskSync.directory(directory);
+        return volume;
+    }
+
     /** Creates a volume's directory and its data directory, with Docker's modes. */
     static void createDirectories(Path home) throws IOException {
         Files.createDirectories(home.resolve(DATA));
@@ -189,6 +209,9 @@ final class LocalDriver implements VolumeDriver {
     @Override
     public Path mount(Volume volume, String containerId) throws IOException {
         Path data = Path.of(volume.getMountpoint());
+        if (ReplicaData.includes(volume) && !ReplicaData.isMounted(volume)) {
+            throw new IOException("it is replicated, and this node is not its primary now");
+        }
         if (hasDevice(volume)) {
             try (var _ = locks.lock(volume.getName())) {
                 requireAvailable(volume);

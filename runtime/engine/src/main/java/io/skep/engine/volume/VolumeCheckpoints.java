@@ -77,7 +77,9 @@ public final class VolumeCheckpoints {
                 return volumes.find(kept) != null;
             }
             releaseReserve(directory(volume, id));
-            if (Files.exists(data)) {
+            if (Files.exists(data) && ReplicaData.includes(volume)) {
+                volumes.replicas().moveOut(volume, data, () -> keptDirectory(kept));
+            } else if (Files.exists(data)) {
                 rename(data, keptDirectory(kept));
             } else if (volumes.find(kept) == null) {
                 // It tells a repetition which restore has used the checkpoint.

@@ -52,7 +52,7 @@ public record VolumeGeneration(String uid, long number) {
 
     /** Returns the mark of a volume, or null if it has none. */
     public static @Nullable VolumeGeneration of(Volume volume) throws IOException {
-        return appliesTo(volume) ? read(file(volume)) : null;
+        return appliesTo(volume) && !ReplicaData.includes(volume) ? read(file(volume)) : null;
     }
 
     /**
@@ -93,9 +93,11 @@ public record VolumeGeneration(String uid, long number) {
         return new VolumeGeneration(content.group(1), Long.parseLong(content.group(2)));
     }
 
-    /** Marks a volume durably. */
+    /** Marks a volume durably. A replica needs no mark, because only the current one is mounted. */
     public void mark(Volume volume) throws IOException {
-        AtomicFiles.write(file(volume), (uid + " " + number + "\n").getBytes(StandardCharsets.ISO_8859_1));
+        if (!ReplicaData.includes(volume)) {
+            AtomicFiles.write(file(volume), (uid + " " + number + "\n").getBytes(StandardCharsets.ISO_8859_1));
+        }
     }
 
     /**
@@ -110,7 +112,7 @@ public record VolumeGeneration(String uid, long number) {
 
     /** Returns whether a volume has a mark, readable or not. */
     public static boolean isMarked(Volume volume) {
-        return appliesTo(volume) && Files.exists(file(volume));
+        return appliesTo(volume) && (ReplicaData.includes(volume) || Files.exists(file(volume)));
     }
 
     private static Path file(Volume volume) {

@@ -86,6 +86,8 @@ public final class VolumeStaging {
                 volumes.create(request.toBuilder().setDriver(Volumes.LOCAL).build());
         if (!VolumeGeneration.appliesTo(volume)) {
             throw new IOException("volume " + volume.getName() + " has a device on this node; remove it first");
+        } else if (ReplicaData.includes(volume)) {
+            throw new IOException("volume " + volume.getName() + " is still replicated on this node; try again");
         }
         if (VolumeGeneration.isVacant(volume)
                 && !volume.getLabelsMap()
@@ -119,7 +121,9 @@ public final class VolumeStaging {
         Volume volume = volumes.create(
                 CreateVolume.newBuilder().setName(name).setDriver(Volumes.LOCAL).build());
         Path data = Path.of(volume.getMountpoint());
-        if (!VolumeGeneration.appliesTo(volume) || VolumeGeneration.hasLostData(volume) || isEmpty(data)) {
+        if (ReplicaData.includes(volume)) {
+            return volumes.replicas().replace(volume, staged, () -> {});
+        } else if (!VolumeGeneration.appliesTo(volume) || VolumeGeneration.hasLostData(volume) || isEmpty(data)) {
             VolumeGeneration.markUnclaimed(
                     install(staged, CreateVolume.newBuilder().setName(name).build()));
             return "";

@@ -61,6 +61,7 @@ public final class Volumes {
     private final SharedDriver shared;
     private final VolumeStaging staging;
     private final VolumeCheckpoints checkpoints = new VolumeCheckpoints(this);
+    private final ReplicaData replicas = new ReplicaData(this);
     private final InstantSource clock;
     private final Consumer<EngineEvent> events;
     private final SecureRandom random = new SecureRandom();
@@ -100,6 +101,10 @@ public final class Volumes {
 
     public VolumeCheckpoints checkpoints() {
         return checkpoints;
+    }
+
+    public ReplicaData replicas() {
+        return replicas;
     }
 
     private VolumeDriver driverOf(Volume volume) {
@@ -291,6 +296,31 @@ public final class Volumes {
         }
     }
 
+    /**
+     * Replaces a local volume, whatever refers to it, or creates it.
+     *
+     * @param data its data directory, if that is not in its own directory
+     * @param home becomes its own directory
+     */
+    void replaceLocal(String name, Map<String, String> labels, @Nullable Path data, @Nullable Path home)
+            throws IOException {
+        LocalDriver.validate(name, Map.of());
+        try (var _ = locks.lock(name)) {
+            Volume requested = toVolume(CreateVolume.newBuilder().setName(name).putAllLabels(labels).build()).build();
+            byName.remove(name);
+            byName.put(name, local.replace(requested, data, home));
+        }
+    }
+
+    /** Removes the record of a replica's volume, although stopped containers may refer to it. */
+    void forgetLocal(Volume volume) throws IOException {
+        try (var _ = locks.lock(volume.getName())) {
+            if (byName.remove(volume.getName(), volume)) {
+                local.remove(volume, true);
+            }
+        }
+    }
+
     private Volume.Builder toVolume(CreateVolume request) {
         boolean labelledShared =
                 request.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(SharedVolumeTerms.SHARED);
@@ -366,6 +396,10 @@ public final class Volumes {
                 }
                 throw notFound(name);
             }
+            if (ReplicaData.includes(volume)) {
+                throw EngineException.conflict(
+                        "remove " + name + ": volume is replicated; use \"skep volume rm " + name + "\"");
+            }
             List<String> using = usersOf(name);
             if (!using.isEmpty()) {
                 throw EngineException.conflict(
@@ -397,7 +431,7 @@ public final class Volumes {
         List<String> names = new ArrayList<>();
         long bytes = 0;
         for (Volume volume : all()) {
-            if (!isOnThisNode(volume) || isUsed(volume.getName()) || !wanted.test(volume)) {
+            if (!isOnThisNode(volume) || ReplicaData.includes(volume) || isUsed(volume.getName()) || !wanted.test(volume)) {
                 continue;
             }
             try {

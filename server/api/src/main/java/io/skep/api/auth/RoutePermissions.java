@@ -86,6 +86,7 @@ final class RoutePermissions {
                 "GET /skep/volumes",
                 "GET /skep/volumes/{name}",
                 "GET /skep/volumes/{name}/move",
+                "GET /skep/volumes/{name}/replication",
                 "GET /skep/why/{name...}");
         put(
                 Permission.OPERATE,
@@ -217,6 +218,9 @@ final class RoutePermissions {
                 "GET /skep/node-policy",
                 "POST /skep/node-policy",
                 "GET /skep/nodes/{id}/drain",
+                "GET /skep/loss-preview",
+                "POST /skep/volumes/{name}/replication",
+                "DELETE /skep/volumes/{name}/replication",
                 "DELETE /skep/volumes/{name}",
                 "POST /skep/volumes/{name}/adopt",
                 "POST /skep/volumes/{name}/import",

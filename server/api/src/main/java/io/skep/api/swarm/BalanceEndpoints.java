@@ -1,4 +1,6 @@
 package io.skep.api.swarm;
+import io.skep.control.balance.LossPreview;
+import io.skep.wire.NodeStatus;
 
 import static io.skep.api.swarm.RotationEndpoints.word;
 
@@ -59,6 +61,7 @@ public final class BalanceEndpoints {
         router.add("GET", POLICY, _ -> policy(read()));
         router.add("POST", POLICY, this::updatePolicy);
         router.add("GET", "/skep/nodes/{id}/drain", this::previewDrain);
+        router.add("GET", "/skep/loss-preview", this::previewLoss);
     }
 
     private ClusterState read() {
@@ -159,6 +162,30 @@ public final class BalanceEndpoints {
             out.duration("RebalanceDelay", ProtoTimes.toProto(BalanceCommands.rebalanceDelay(policy)));
             out.duration("RemoveDownAfter", policy.getRemoveDownAfter());
             out.texts("KeptNodes", policy.hasRemoveDownAfter() ? DownWorkerReaper.kept(state) : List.of());
+        }));
+    }
+
+    private Reply previewLoss(Call call) {
+        ClusterState state = read();
+        List<Node> nodes = call.query("node").isEmpty()
+                ? state.nodes().values().stream()
+                        .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN)
+                        .sorted(Comparator.comparing(DisplayFormat::name))
+                        .toList()
+                : List.of(ObjectLookup.find(state, Kind.NODE, call.query("node")));
+        return Reply.json(JsonOut.object(out -> {
+            out.text("FloatingAddress", Lookups.requireCluster(state).getFloatingAddress());
+            out.array("Nodes", nodes, (item, node) -> {
+                LossPreview preview = LossPreview.of(state, node, Instant.now());
+                item.text("Node", DisplayFormat.name(node));
+                item.flag("KeepsQuorum", preview.keepsQuorum());
+                item.array("Services", preview.services(), (row, outcome) -> {
+                    row.text("Service", outcome.service());
+                    row.text("Outcome", word(outcome.outcome()));
+                    row.text("Reason", outcome.reason());
+                    row.text("Fix", outcome.fix());
+                });
+            });
         }));
     }
 

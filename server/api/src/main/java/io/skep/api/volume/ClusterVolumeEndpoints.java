@@ -1,4 +1,8 @@
 package io.skep.api.volume;
+import io.skep.control.volume.Replicas;
+import io.skep.wire.RetiredReplica;
+import io.skep.wire.StaleCopy;
+import java.util.stream.Stream;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
@@ -62,6 +66,7 @@ public final class ClusterVolumeEndpoints {
         new DataEndpoints(clusterProvider).addTo(router);
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
         new VolumeRenameEndpoints(clusterProvider).addTo(router);
+        new VolumeReplicationEndpoints(clusterProvider).addTo(router);
         new VolumeTransferEndpoints(clusterProvider).addTo(router);
     }
 
@@ -201,7 +206,7 @@ public final class ClusterVolumeEndpoints {
                         "node " + DisplayFormat.name(node) + " does not report the path " + volume.getHostPath()
                                 + "; copy it there, and check that the node runs the current Skep");
             }
-        } else if (inventory.lacks(name)) {
+        } else if (inventory.lacks(name) && (volume == null || !Replicas.isHolder(volume, node.getId()))) {
             throw new ApiException(404, "node " + DisplayFormat.name(node) + " has no volume " + name);
         }
         LocalVolume local = inventory.volumes().get(name);
@@ -230,8 +235,11 @@ public final class ClusterVolumeEndpoints {
             out.number("Generation", volume.getGeneration());
             out.texts(
                     "StaleCopies",
-                    volume.getStaleCopiesList().stream()
-                            .map(copy -> VolumeRecords.nodeName(state, copy.getNodeId()))
+                    Stream.concat(
+                                    volume.getStaleCopiesList().stream().map(StaleCopy::getNodeId),
+                                    Replicas.kept(volume).stream().map(RetiredReplica::getNodeId))
+                            .distinct()
+                            .map(nodeId -> VolumeRecords.nodeName(state, nodeId))
                             .toList());
         }));
     }

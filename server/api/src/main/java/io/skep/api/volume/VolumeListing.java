@@ -1,4 +1,6 @@
 package io.skep.api.volume;
+import io.skep.control.volume.ReplicaStatus;
+import io.skep.control.volume.Replicas;
 
 import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
@@ -80,7 +82,7 @@ final class VolumeListing {
     NavigableSet<String> names(boolean withAnonymous) {
         NavigableSet<String> names = new TreeSet<>();
         state.volumes().values().stream()
-                .filter(volume -> !VolumeRecords.isOnlyOldName(volume))
+                .filter(volume -> !VolumeRecords.isOnlyOldName(volume) && !volume.getReplication().getRemoving())
                 .forEach(volume -> names.add(volume.getName()));
         state.dataRecords().values().stream()
                 .map(DataRecord::getSource)
@@ -182,6 +184,9 @@ final class VolumeListing {
         if (volume.hasMove()) {
             out.object("Move", move -> VolumeMoveEndpoints.write(move, state, volume.getMove()));
         }
+        if (volume.hasReplication()) {
+            out.object("Replication", replication -> VolumeReplicationEndpoints.write(replication, state, volume));
+        }
         if (volume.hasLastBackup()) {
             out.object("LastBackup", backup -> {
                 backup.time("Time", volume.getLastBackup().getAt());
@@ -199,6 +204,14 @@ final class VolumeListing {
             if (!volume.getNodeId().isEmpty()) {
                 copies.add(copy(name, volume.getNodeId(), VolumeRecords.ownerName(state, volume), ownerStatus(volume)));
             }
+            String standbyId = Replicas.pair(volume).getStandbyId();
+            if (!standbyId.isEmpty()) {
+                copies.add(new Copy(
+                        standbyId, VolumeRecords.nodeName(state, standbyId), ReplicaStatus.ofStandby(volume), null));
+            }
+            Replicas.kept(volume)
+                    .forEach(kept -> copies.add(
+                            new Copy(kept.getNodeId(), VolumeRecords.nodeName(state, kept.getNodeId()), "stale", null)));
             volume.getStaleCopiesList()
                     .forEach(stale -> copies.add(copy(
                             name,
@@ -238,7 +251,7 @@ final class VolumeListing {
                 && volume.getData() != VolumeRecord.Data.NEW
                 && volume.getHostPath().isEmpty()
                 && inventory.lacks(volume.getName())) {
-            return "missing";
+            return Replicas.isReplicated(volume) ? "unavailable" : "missing";
         }
         if (VolumeRecords.isMoving(volume)) {
             return "moving";

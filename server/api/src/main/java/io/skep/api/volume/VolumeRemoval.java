@@ -1,4 +1,6 @@
 package io.skep.api.volume;
+import io.skep.control.volume.Replicas;
+import io.skep.wire.RetiredReplica;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
@@ -91,9 +93,31 @@ final class VolumeRemoval {
                 .toList();
         holders.forEach(this::requireDeletable);
         for (Node holder : holders) {
-            delete(holder);
+            if (Replicas.isReplicated(volume) && holder.getId().equals(volume.getNodeId())) {
+                awaitUnmounted(holder);
+            } else {
+                delete(holder);
+            }
         }
         execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
+        awaitReplicasDeleted();
+    }
+
+    /** The nodes delete replicas on the leader's order, which also reaches one that returns later. */
+    private void awaitReplicasDeleted() throws InterruptedException {
+        ClusterState latest = clusterProvider
+                .cluster()
+                .awaitLocalState(
+                        each -> deleting(each).allMatch(node -> NodeVolumes.unreachable(node) != null), STOP_TIMEOUT);
+        deleting(latest)
+                .forEach(node -> warnings.add("node " + DisplayFormat.name(node) + " has yet to delete its replica of volume " + name));
+    }
+
+    private Stream<Node> deleting(ClusterState latest) {
+        return Stream.ofNullable(latest.volumes().get(name))
+                .flatMap(volume -> volume.getReplication().getRetiredList().stream())
+                .filter(replica -> replica.getAction() == RetiredReplica.Action.DELETE)
+                .flatMap(replica -> Stream.ofNullable(latest.nodes().get(replica.getNodeId())));
     }
 
     /** Deletes a copy that is not the owner's. */
@@ -101,7 +125,18 @@ final class VolumeRemoval {
         VolumeRecord volume = state.volumes().get(name);
         if (volume != null) {
             VolumeRecords.requireNotHeld(volume);
-            if (volume.getNodeId().equals(node.getId())) {
+            if (Replicas.kept(volume).stream().anyMatch(kept -> kept.getNodeId().equals(node.getId()))
+                    && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
+                execute(UpdateVolume.newBuilder()
+                        .setRemoveCopy(UpdateVolume.RemoveCopy.newBuilder().setNodeId(node.getId())));
+                awaitReplicasDeleted();
+                return;
+            } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())) {
+                throw new ApiException(
+                        409,
+                        "node " + DisplayFormat.name(node) + " is the standby of volume " + name
+                                + "; to give up the second copy, run \"skep volume replicate --undo " + name + "\"");
+            } else if (volume.getNodeId().equals(node.getId())) {
                 throw new ApiException(
                         409,
                         "node " + DisplayFormat.name(node) + " has the current data of volume " + name

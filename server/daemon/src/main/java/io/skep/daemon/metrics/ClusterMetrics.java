@@ -1,4 +1,6 @@
 package io.skep.daemon.metrics;
+import io.skep.control.volume.Replicas;
+import io.skep.wire.VolumeRecord;
 
 import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.BackupStatus.Step;
@@ -72,6 +74,7 @@ final class ClusterMetrics {
         writeNodes();
         writeCertificates();
         writeRepositoryBackups();
+        writeReplicas();
         writeLocalBackups();
     }
 
@@ -219,6 +222,16 @@ final class ClusterMetrics {
                 (labels, each) -> out.add(labels, (double) each.expiry().getEpochSecond()));
         out.gauge("skep_swarm_certificate_expiring", "Whether the certificate should have been renewed by now");
         certificates.forEach((labels, each) -> out.add(labels, each.isExpiring(now)));
+    }
+
+    private void writeReplicas() {
+        List<VolumeRecord> volumes = state.volumes().values().stream()
+                .filter(volume -> volume.getReplication().getWanted() && !volume.getNodeId().isEmpty())
+                .toList();
+        out.gauge("skep_volume_standby_in_sync", "Whether a replicated volume has two current copies");
+        volumes.forEach(volume -> out.add(
+                MetricLabels.of("volume", volume.getName()),
+                Replicas.isInSync(volume) && !Replicas.pair(volume).getPrimaryOutdated()));
     }
 
     private void writeRepositoryBackups() {

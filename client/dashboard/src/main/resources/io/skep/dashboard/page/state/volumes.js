@@ -9,7 +9,10 @@ import { ADMIN_ONLY, denialReason } from './permissions.js';
 const SIZES_MAX_AGE_MILLIS = 60_000;
 
 /** @type {Record<string, import('./model.js').Tone>} */
-const TONES = { current: 'ok', moving: 'busy', held: 'busy', unconfirmed: 'busy', ambiguous: 'critical', missing: 'critical', unavailable: 'critical' };
+const TONES = {
+  current: 'ok', 'in sync': 'ok', syncing: 'busy', moving: 'busy', held: 'busy', unconfirmed: 'busy',
+  outdated: 'warning', ambiguous: 'critical', missing: 'critical', unavailable: 'critical',
+};
 
 /** @typedef {import('../lib/query.js').Result<{Volumes: Api.Volume[], Warnings?: string[]}>} VolumeList */
 

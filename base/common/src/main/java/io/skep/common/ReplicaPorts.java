@@ -1,0 +1,14 @@
+package io.skep.common;
+
+/** The TCP ports on which the two nodes of a replicated volume connect. Each volume has its own. */
+public final class ReplicaPorts {
+    public static final int FIRST = 7800;
+    public static final int COUNT = 100;
+    public static final int LAST = FIRST + COUNT - 1;
+
+    private ReplicaPorts() {}
+
+    public static int of(int number) {
+        return FIRST + number;
+    }
+}

@@ -1,0 +1,81 @@
+package io.skep.cli.node;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import io.skep.http.ApiRequest;
+import java.util.ArrayList;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import io.skep.cli.command.CommandContext;
+import picocli.CommandLine;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.command.FormatOption;
+import java.io.IOException;
+import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
+import java.util.List;
+import io.skep.cli.command.TextTable;
+
+/** {@code skep node preview-loss}: shows what the loss of a node would do. */
+@Command(
+        name = "preview-loss",
+        description = "Show which services would stay up, return by themselves, or wait, if a node were lost.",
+        footer = "skep node preview-loss oak",
+        mixinStandardHelpOptions = true)
+final class NodePreviewLossCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(paramLabel = "NODE", arity = "0..1", description = "Node name or ID (default: each node in turn)")
+    private String node = "";
+
+    NodePreviewLossCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        JsonView preview = daemon.api().get("/skep/loss-preview?node=" + ApiRequest.encode(node));
+        if (format.isJson()) {
+            terminal.printJson(preview);
+            return CommandLine.ExitCode.OK;
+        }
+        String separator = "";
+        for (JsonView each : preview.list("Nodes")) {
+            terminal.out().println(separator + "Without " + JsonFields.text(each, "Node") + ":");
+            print(each, preview);
+            separator = "\n";
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private void print(JsonView loss, JsonView preview) {
+        String address = JsonFields.text(preview, "FloatingAddress");
+        if (!loss.flag("KeepsQuorum")) {
+            terminal.out()
+                    .println("  The cluster has no quorum: tasks keep running, but none is replaced. Run three managers.");
+        }
+        if (address.isEmpty()) {
+            terminal.out().println("  Clients that use its address lose the cluster. Set a floating address.");
+        } else if (!loss.flag("KeepsQuorum")) {
+            terminal.out().println("  The floating address " + address + " needs a quorum to move.");
+        }
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("SERVICE", "OUTCOME", "DETAIL", "TO CHANGE THAT")));
+        for (JsonView service : loss.list("Services")) {
+            rows.add(List.of(
+                    JsonFields.text(service, "Service"),
+                    JsonFields.text(service, "Outcome").replace('-', ' '),
+                    JsonFields.text(service, "Reason"),
+                    service.text("Fix").isEmpty() ? "-" : JsonFields.text(service, "Fix")));
+        }
+        if (rows.size() == 1) {
+            terminal.out().println("  It runs no tasks.");
+        } else {
+            TextTable.lines(rows).forEach(line -> terminal.out().println("  " + line));
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.skep.cli.volume;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import java.util.ArrayList;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import io.skep.cli.command.CommandContext;
+import picocli.CommandLine;
+import io.skep.cli.engine.DaemonClient;
+import java.time.Duration;
+import java.util.HashSet;
+import java.io.IOException;
+import io.skep.cli.engine.JsonFields;
+import io.skep.common.JsonView;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import io.skep.http.PollLoop;
+import java.util.Set;
+
+/** {@code skep volume replicate}: converts pinned volumes to replicated ones or back, and shows the progress. */
+@Command(
+        name = "replicate",
+        description = {
+            "Keep a second, synchronous copy of pinned volumes, so that their tasks survive the loss of their node.",
+            "The data is copied while the tasks run, and they stop only for the last changes. The command returns when"
+                    + " the standby is in sync. The work continues if it is interrupted; repeat it to follow again."
+        },
+        footer = "skep volume replicate --stack shop",
+        mixinStandardHelpOptions = true)
+final class VolumeReplicateCommand implements Callable<Integer> {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    private final CommandContext terminal;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(paramLabel = "NAME", arity = "0..*", description = "Volume names")
+    private List<String> names = new ArrayList<>();
+
+    @Option(names = "--stack", paramLabel = "STACK", description = "All pinned volumes that the stack's services mount")
+    private String stack = "";
+
+    @Option(names = "--undo", description = "Make them pinned volumes again, and delete the replicas")
+    private boolean undo;
+
+    @Option(
+            names = {"-d", "--detach"},
+            description = "Start the conversion and exit")
+    private boolean detach;
+
+    VolumeReplicateCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (names.isEmpty() == stack.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "specify either volume names, or --stack STACK");
+        }
+        List<String> volumes = names.isEmpty() ? volumesOfStack() : names;
+        for (String name : volumes) {
+            var _ = undo ? daemon.api().delete(path(name)) : daemon.api().post(path(name), Map.of());
+        }
+        if (detach) {
+            return CommandLine.ExitCode.OK;
+        }
+        List<String> failures = new ArrayList<>();
+        Map<String, JsonView> results = new LinkedHashMap<>();
+        for (String name : volumes) {
+            results.put(name, follow(name));
+        }
+        for (String name : volumes) {
+            // What keeps one volume from failing over may have been another one's sync.
+            JsonView result = volumes.size() == 1
+                    ? Objects.requireNonNull(results.get(name))
+                    : daemon.api().get(path(name));
+            if (isDone(result)) {
+                print(name, result);
+            } else {
+                failures.add("volume " + name + (undo ? " is still replicated: " : " has no second copy: ")
+                        + JsonFields.text(result, "Message"));
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw new IOException(String.join("\n", failures) + "\nThe cluster keeps trying; see skep status.");
+        }
+        VolumeTasks.awaitOrWarn(terminal, daemon, volumes);
+        return CommandLine.ExitCode.OK;
+    }
+
+    private static String path(String name) throws IOException {
+        return VolumeCommand.path(name) + "/replication";
+    }
+
+    private List<String> volumesOfStack() throws IOException {
+        List<String> found = daemon.api().get(VolumeCommand.PATH).list("Volumes").stream()
+                .filter(volume -> volume.text("Kind").equals("pinned")
+                        && volume.text("HostPath").isEmpty()
+                        && (volume.text("Stack").equals(stack)
+                                || volume.strings("Services").stream().anyMatch(name -> name.startsWith(stack + "_")))
+                        && !volume.list("Services").isEmpty())
+                .map(volume -> volume.text("Name"))
+                .toList();
+        if (found.isEmpty()) {
+            throw new IOException("stack " + stack + " mounts no pinned volume; see \"skep volume ls\"");
+        }
+        return found;
+    }
+
+    private boolean isDone(JsonView state) {
+        return undo
+                ? state.text("State").equals("off")
+                : state.text("State").equals("in-sync") || state.text("Primary").isEmpty();
+    }
+
+    /** Prints each new status, and returns the last one. */
+    private JsonView follow(String name) throws IOException, InterruptedException {
+        PollLoop.OutageLimit outage = terminal.outageLimit("the conversion");
+        Set<String> printed = new HashSet<>();
+        return PollLoop.every(POLL_INTERVAL)
+                .until(_ -> outage.attempt(() -> daemon.api().get(path(name))).filter(state -> {
+                    boolean withoutStandby = !undo
+                            && state.text("State").equals("alone")
+                            && state.text("StandbyID").isEmpty();
+                    if (isDone(state) || state.has("Error") || withoutStandby || state.flag("Wanted") == undo) {
+                        return true;
+                    }
+                    String message = JsonFields.text(state, "Message");
+                    if (printed.add(message)) {
+                        terminal.out().println(name + ": " + message);
+                    }
+                    return false;
+                }));
+    }
+
+    private void print(String name, JsonView state) {
+        if (undo) {
+            terminal.out().println("Volume " + name + " is not replicated.");
+        } else if (state.text("Primary").isEmpty()) {
+            terminal.out().println("Volume " + name + " has no data yet, and is replicated from its first task on.");
+        } else {
+            terminal.out()
+                    .println("Volume " + name + " is replicated from " + JsonFields.text(state, "Primary") + " to "
+                            + JsonFields.text(state, "Standby") + ".");
+        }
+        if (state.has("Obstacle")) {
+            terminal.err().println("WARNING: it would not fail over by itself: " + JsonFields.text(state, "Obstacle"));
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.skep.control.explain;
+import java.util.ArrayList;
+import io.skep.store.ClusterState;
+import java.util.List;
+import io.skep.wire.ReplicaPair;
+import io.skep.control.volume.ReplicaStatus;
+import io.skep.control.volume.Replicas;
+import io.skep.wire.RetiredReplica;
+import io.skep.common.ShellWords;
+import io.skep.wire.VolumeRecord;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.wire.VolumeReplication;
+
+import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+
+/** Finds the replicated volumes that would not survive the loss of their node. */
+public final class ReplicaFindings {
+    private ReplicaFindings() {}
+
+    /** @param visible the caller's view of the state */
+    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
+        List<StatusFinding> findings = new ArrayList<>();
+        for (VolumeRecord volume : visible.volumes().values()) {
+            if (volume.hasReplication()) {
+                addRisk(state, volume, findings);
+                Replicas.kept(volume).forEach(replica -> findings.add(kept(state, volume, replica)));
+            }
+        }
+        return findings;
+    }
+
+    private static void addRisk(ClusterState state, VolumeRecord volume, List<StatusFinding> findings) {
+        VolumeReplication replication = volume.getReplication();
+        ReplicaPair pair = replication.getPair();
+        String status = ReplicaStatus.describe(state, volume);
+        String name = volume.getName();
+        if (!replication.getError().isEmpty()) {
+            findings.add(finding(
+                    Severity.WARNING,
+                    volume,
+                    (replication.getWanted() ? "is not replicated: " : "is still replicated: ") + replication.getError(),
+                    new Hint(
+                            "fix that, and try again; the cluster does so every ten minutes",
+                            "skep volume replicate " + (replication.getWanted() ? "" : "--undo ") + name)));
+        } else if (!Replicas.isReplicated(volume) || !replication.getWanted()) {
+            return;
+        } else if (!Replicas.isInSync(volume) || pair.getPrimaryOutdated()) {
+            findings.add(finding(
+                    Severity.WARNING,
+                    volume,
+                    "has only one current copy: " + status,
+                    new Hint("until the standby is in sync, the volume would not survive its node", "skep volume ls")));
+        } else if (!pair.getPrimaryError().isEmpty() || !pair.getStandbyError().isEmpty()) {
+            findings.add(finding(Severity.WARNING, volume, status));
+        } else if (!pair.getObstacle().isEmpty() && !VolumeRecords.isReserved(volume)) {
+            findings.add(finding(
+                    pair.getManual() ? Severity.NOTICE : Severity.WARNING,
+                    volume,
+                    "would not fail over by itself: " + pair.getObstacle(),
+                    new Hint("see what the loss of each node would do", "skep node preview-loss")));
+        }
+    }
+
+    private static StatusFinding kept(ClusterState state, VolumeRecord volume, RetiredReplica replica) {
+        String node = VolumeRecords.nodeName(state, replica.getNodeId());
+        return finding(
+                        Severity.NOTICE,
+                        volume,
+                        "node " + node + " keeps an earlier replica, which no task uses",
+                        new Hint(
+                                "delete it, unless it has writes that you need",
+                                "skep volume rm " + volume.getName() + " --node " + ShellWords.quote(node)))
+                .withKey("replica " + replica.getNodeId());
+    }
+
+    private static StatusFinding finding(Severity severity, VolumeRecord volume, String message, Hint... hints) {
+        return new StatusFinding(
+                        severity,
+                        Category.DATA,
+                        new Subject("volume", volume.getName(), volume.getName()),
+                        message,
+                        hints)
+                .withKey("replication");
+    }
+}

@@ -1,0 +1,117 @@
+package io.skep.control.volume;
+import io.skep.store.ClusterState;
+import java.util.stream.Collectors;
+import io.skep.store.view.DisplayFormat;
+import java.time.Instant;
+import io.skep.store.Kind;
+import java.util.List;
+import io.skep.wire.Node;
+import io.skep.control.notification.NotificationOutbox;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.skep.wire.ReplicaPair;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.Transaction;
+import io.skep.wire.VolumeRecord;
+
+import io.skep.wire.ReplicaPair.State;
+
+/**
+ * Makes the standby of a group of volumes their primary, when that is lost.
+ *
+ * <p>The standby first cuts the primary off, which then cannot complete a write without the leader's permission. The
+ * leader gives none while the volume is PROMOTING, so an attempt can be given up at any time. The roles of all volumes
+ * change in one transaction.
+ */
+final class Failover {
+    private Failover() {}
+
+    /** Returns why the volumes would not fail over now, or null. */
+    static @Nullable String obstacle(ClusterState state, VolumeGroup group, MoveTargetCheck check) {
+        for (VolumeRecord volume : group.volumes()) {
+            if (!Replicas.isReplicated(volume) || Replicas.isConverting(volume)) {
+                return "its tasks also mount volume " + volume.getName() + ", which is not replicated";
+            }
+        }
+        String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
+        Node standby = state.nodes().get(standbyId);
+        String unfit = standby == null ? null : StandbyChoice.unfit(state, group, standby, check);
+        if (unfit != null) {
+            return "standby " + VolumeRecords.nodeName(state, standbyId) + " cannot take over: " + unfit;
+        }
+        for (VolumeRecord volume : group.volumes()) {
+            ReplicaPair pair = Replicas.pair(volume);
+            if (standby == null || !Replicas.isInSync(volume) || !pair.getStandbyId().equals(standbyId)) {
+                return "volume " + volume.getName() + " has no standby that is in sync";
+            } else if (pair.getManual() && !pair.getPrimaryOutdated()) {
+                return "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the primary may write"
+                        + " without it; an automatic failover needs three managers, or a standby that is no manager";
+            } else if (VolumeRecords.isReserved(volume)) {
+                return "a safe update of " + StackUpdates.title(volume.getUpdatingStack()) + " is in progress";
+            }
+        }
+        return null;
+    }
+
+    /** Begins, completes or gives up the failover of a group, and records what stands in its way. */
+    static void advance(Transaction transaction, Instant now, VolumeGroup group, MoveTargetCheck check) {
+        ClusterState state = transaction.state();
+        String obstacle = obstacle(state, group, check);
+        String cause = cause(state, group);
+        boolean promoting = obstacle == null && cause != null;
+        if (promoting && group.volumes().stream().allMatch(Failover::isFenced)) {
+            complete(transaction, now, group, Objects.requireNonNull(cause));
+            return;
+        }
+        for (VolumeRecord volume : group.volumes()) {
+            ReplicaPair pair = Replicas.pair(volume);
+            if (pair.getStandbyId().isEmpty()) {
+                continue;
+            }
+            VolumeRecord next = Replicas.with(volume, each -> each.setObstacle(obstacle == null ? "" : obstacle));
+            if (promoting != (pair.getState() == State.PROMOTING)) {
+                next = Replicas.enter(next, promoting ? State.PROMOTING : State.IN_SYNC, now);
+            }
+            if (!next.equals(volume)) {
+                transaction.put(Kind.VOLUME, next);
+            }
+        }
+    }
+
+    private static boolean isFenced(VolumeRecord volume) {
+        return Replicas.pair(volume).getState() == State.PROMOTING
+                && Replicas.pair(volume).getReleased();
+    }
+
+    /** Returns what has happened to the primary, completing its name, or null if it works. */
+    private static @Nullable String cause(ClusterState state, VolumeGroup group) {
+        for (VolumeRecord volume : group.volumes()) {
+            ReplicaPair pair = Replicas.pair(volume);
+            if (pair.getPrimaryOutdated()) {
+                return "has a disk that fails";
+            } else if (pair.getPrimaryUnavailable()) {
+                return pair.getPrimaryError().isEmpty()
+                        ? "has shut down"
+                        : "cannot use its replica: " + pair.getPrimaryError();
+            }
+        }
+        return Replicas.isLost(state, group.sourceId()) ? "is down" : null;
+    }
+
+    private static void complete(Transaction transaction, Instant now, VolumeGroup group, String cause) {
+        ClusterState state = transaction.state();
+        for (VolumeRecord volume : group.volumes()) {
+            Replicas.putMoved(transaction, volume, Replicas.swapped(state, volume, State.ALONE, now));
+        }
+        VolumeRecord first = group.volumes().getFirst();
+        String names = group.volumes().stream().map(VolumeRecord::getName).collect(Collectors.joining(", "));
+        String primary = VolumeRecords.ownerName(state, first);
+        NotificationOutbox.announce(
+                transaction,
+                now,
+                (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary + " to "
+                        + VolumeRecords.nodeName(state, Replicas.pair(first).getStandbyId()),
+                List.of("node " + primary + " " + cause, "no acknowledged write is lost"),
+                "there is one current copy until " + primary + " returns or is replaced as the standby\nskep volume ls");
+    }
+}

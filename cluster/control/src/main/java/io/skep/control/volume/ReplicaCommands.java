@@ -1,0 +1,109 @@
+package io.skep.control.volume;
+import io.skep.store.ClusterState;
+import io.skep.control.model.CommandException;
+import io.skep.store.view.DisplayFormat;
+import java.time.Instant;
+import io.skep.store.Kind;
+import io.skep.wire.Node;
+import java.util.function.Predicate;
+import io.skep.wire.ReplicaPair;
+import io.skep.wire.RetiredReplica;
+import io.skep.common.ShellWords;
+import io.skep.store.Transaction;
+import io.skep.wire.VolumeRecord;
+
+import io.skep.control.model.CommandException.Code;
+import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.RetiredReplica.Action;
+
+/** The commands that turn replication on and off, and that adopt and delete replicas. */
+public final class ReplicaCommands {
+    private ReplicaCommands() {}
+
+    /** Repeating the command retries a conversion that has failed. */
+    public static void replicate(Transaction transaction, VolumeRecord volume, boolean wanted) {
+        if (wanted && volume.getKind() == VolumeRecord.Kind.SHARED) {
+            throw refusal("cannot replicate volume " + volume.getName() + ": it is on the cluster file system");
+        } else if (wanted && !volume.getHostPath().isEmpty()) {
+            throw refusal("cannot replicate volume " + volume.getName() + ": it is the host path " + volume.getHostPath()
+                    + "; copy it into a volume with \"skep volume import\"");
+        }
+        VolumeRecord.Builder next = volume.toBuilder();
+        next.getReplicationBuilder().setWanted(wanted).clearError().clearFailedAt();
+        if (next.getReplication().hasPair()) {
+            next.getReplicationBuilder().getPairBuilder().clearRejectedIds();
+        }
+        transaction.put(Kind.VOLUME, next.build());
+    }
+
+    /** Makes a node's replica the primary, even if it lacks writes. The other replicas are kept. */
+    public static void adopt(Transaction transaction, Instant now, VolumeRecord volume, Node node) {
+        ClusterState state = transaction.state();
+        ReplicaPair pair = Replicas.pair(volume);
+        boolean standby = pair.getStandbyId().equals(node.getId());
+        if (standby && pair.getState() == State.IN_SYNC && Replicas.isReady(state, volume.getNodeId())) {
+            throw refusal("volume " + volume.getName() + " is in sync; switch its roles with \"skep volume move "
+                    + volume.getName() + " --to " + ShellWords.quote(DisplayFormat.name(node)) + "\"");
+        } else if (standby && !isStandbyUsable(volume)) {
+            throw refusal("the replica of volume " + volume.getName() + " on node " + DisplayFormat.name(node)
+                    + " is incomplete, because its sync has not finished; wait for node "
+                    + VolumeRecords.ownerName(state, volume) + ", or restore a backup");
+        }
+        VolumeRecord released = VolumeRecords.released(state, volume, now);
+        RetiredReplica chosen = Replicas.kept(released).stream()
+                .filter(replica -> replica.getNodeId().equals(node.getId()))
+                .toList()
+                .getLast();
+        VolumeRecord.Builder next = VolumeRecords.withoutCopy(Replicas.withoutRetired(released, chosen::equals), node.getId())
+                .toBuilder()
+                .setNodeId(node.getId())
+                .setNodeName(DisplayFormat.name(node))
+                .setData(VolumeRecord.Data.ADOPTED);
+        next.getReplicationBuilder()
+                .setPair(chosen.getPair().toBuilder()
+                        .setState(State.ALONE)
+                        .setEpoch(Math.max(pair.getEpoch(), chosen.getPair().getEpoch()) + 1)
+                        .setForce(true));
+        transaction.put(Kind.VOLUME, next.build());
+    }
+
+    /** Returns whether the standby has a complete copy, current or not. */
+    static boolean isStandbyUsable(VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        return !pair.getStandbyId().isEmpty()
+                && (Replicas.isInSync(volume) || pair.hasInSyncUntil() || pair.getState() == State.RECOVERING);
+    }
+
+    /** Tells the nodes to delete all replicas of a volume. Its record goes when they have. */
+    public static void remove(Transaction transaction, VolumeRecord volume) {
+        VolumeRecord.Builder next = deleting(Replicas.withoutPair(volume, Action.DELETE, Action.DELETE), _ -> true)
+                .clearNodeId()
+                .clearNodeName()
+                .clearStaleCopies()
+                .clearLabels()
+                .setData(VolumeRecord.Data.NEW)
+                .setGeneration(RestoredVolumes.nextGeneration(volume));
+        next.getReplicationBuilder().clearWanted().clearLabelled().setRemoving(true);
+        transaction.put(Kind.VOLUME, next.build());
+    }
+
+    /** Tells a node to delete the replicas that it has kept. */
+    public static void removeKept(Transaction transaction, VolumeRecord volume, String nodeId) {
+        transaction.put(
+                Kind.VOLUME,
+                deleting(volume, replica -> replica.getAction() == Action.KEEP && replica.getNodeId().equals(nodeId))
+                        .build());
+    }
+
+    private static VolumeRecord.Builder deleting(VolumeRecord volume, Predicate<RetiredReplica> which) {
+        VolumeRecord.Builder next = volume.toBuilder();
+        next.getReplicationBuilder().getRetiredBuilderList().stream()
+                .filter(replica -> which.test(replica.build()))
+                .forEach(replica -> replica.setAction(Action.DELETE));
+        return next;
+    }
+
+    private static CommandException refusal(String text) {
+        return new CommandException(Code.FAILED_PRECONDITION, text);
+    }
+}

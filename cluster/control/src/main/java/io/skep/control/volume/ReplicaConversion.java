@@ -1,0 +1,185 @@
+package io.skep.control.volume;
+import java.util.BitSet;
+import io.skep.store.ClusterState;
+import java.time.Duration;
+import java.util.HexFormat;
+import io.skep.control.model.IdSource;
+import java.time.Instant;
+import io.skep.store.Kind;
+import java.util.List;
+import io.skep.wire.Node;
+import io.skep.control.model.ProtoTimes;
+import io.skep.wire.ReplicaPair;
+import io.skep.common.ReplicaPorts;
+import io.skep.store.Transaction;
+import io.skep.wire.VolumeHold;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReplication;
+import io.skep.wire.VolumeReport;
+
+import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.RetiredReplica.Action;
+
+/**
+ * Converts a pinned volume into a replicated one, and back. The owner copies the data while the tasks run, and the rest
+ * after a hold has stopped them. The old form counts until the leader has committed the node's report of success.
+ */
+final class ReplicaConversion {
+    static final Duration RETRY_DELAY = Duration.ofMinutes(10);
+
+    private static final int SECRET_BYTES = 24;
+
+    private ReplicaConversion() {}
+
+    /** Returns whether a volume has to be converted, in either direction, and nothing else is at work on it. */
+    static boolean isDue(ClusterState state, VolumeRecord volume) {
+        VolumeReplication replication = volume.getReplication();
+        State present = replication.getPair().getState();
+        return replication.getWanted() != replication.hasPair()
+                && (volume.getNodeId().isEmpty() || Replicas.isReady(state, volume.getNodeId()))
+                && !Replicas.isConverting(volume)
+                && present != State.PROMOTING
+                && present != State.RECOVERING
+                && !replication.getPair().getPrimaryOutdated()
+                && !replication.getPair().getPrimaryUnavailable()
+                && !volume.hasHold()
+                && !volume.getAmbiguous()
+                && volume.getRenamedTo().isEmpty()
+                && !VolumeRecords.isMoving(volume)
+                && !VolumeJobs.isActive(volume)
+                && (!VolumeRecords.isReserved(volume) || volume.getNodeId().isEmpty())
+                && RestoredVolumes.awaitedNodes(state, volume).isEmpty()
+                && replication.getRetiredList().stream().noneMatch(replica -> replica.getAction() == Action.INSTALL);
+    }
+
+    static VolumeRecord begin(ClusterState state, VolumeRecord volume, IdSource ids, Instant now) {
+        if (Replicas.isReplicated(volume)) {
+            return Replicas.enter(Replicas.withoutStandby(volume, Action.REPLACED, now), State.REVERTING, now);
+        }
+        int number = freeNumber(state);
+        if (volume.getKind() != VolumeRecord.Kind.PINNED) {
+            return failed(volume, "it is a shared volume", now);
+        } else if (!volume.getHostPath().isEmpty()) {
+            return failed(volume, "it is a path on the host; import it into a volume first", now);
+        } else if (number == ReplicaPorts.COUNT) {
+            return failed(volume, "the cluster has " + ReplicaPorts.COUNT + " replicated volumes, which is the limit", now);
+        }
+        boolean fresh = volume.getNodeId().isEmpty();
+        return Replicas.with(
+                volume,
+                pair -> pair.setId(ids.nextId())
+                        .setNumber(number)
+                        .setSecret(HexFormat.of().formatHex(ids.randomBytes(SECRET_BYTES)))
+                        .setSizeBytes(Replicas.minimumBytes(volume))
+                        .setFresh(fresh)
+                        .setLast(fresh));
+    }
+
+    private static int freeNumber(ClusterState state) {
+        BitSet used = new BitSet();
+        for (VolumeRecord volume : state.volumes().values()) {
+            if (volume.getReplication().hasPair()) {
+                used.set(Replicas.pair(volume).getNumber());
+            }
+            volume.getReplication()
+                    .getRetiredList()
+                    .forEach(replica -> used.set(replica.getPair().getNumber()));
+        }
+        return used.nextClearBit(0);
+    }
+
+    /**
+     * Advances a conversion.
+     *
+     * @param group the volumes of its tasks, which stop only once for all of them
+     */
+    static VolumeRecord advance(ClusterState state, VolumeRecord volume, List<VolumeRecord> group, Instant now) {
+        ReplicaPair pair = Replicas.pair(volume);
+        Node owner = state.nodes().get(volume.getNodeId());
+        String unsupported = owner == null ? null : Replicas.unsupported(owner);
+        if (volume.getReplication().getWanted() != (pair.getState() == State.CONVERTING)) {
+            return cancelled(state, volume, now);
+        } else if (volume.getNodeId().isEmpty()) {
+            return volume;
+        } else if (unsupported != null) {
+            // That node knows no replicas: it has created none, and its tasks wait for none.
+            VolumeRecord.Builder next = volume.toBuilder();
+            next.getReplicationBuilder().clearPair();
+            return failed(next.build(), "its node " + VolumeRecords.ownerName(state, volume) + " " + unsupported, now);
+        } else if (Replicas.isLost(state, volume.getNodeId())) {
+            return cancelled(state, volume, now);
+        } else if (!volume.hasHold() && !pair.getLast() && isCaughtUp(group)) {
+            return volume.toBuilder()
+                    .setHold(VolumeHold.newBuilder()
+                            .setHolder(pair.getId())
+                            .setSince(ProtoTimes.timestamp(now))
+                            .setReason("it is being converted to a "
+                                    + (pair.getState() == State.CONVERTING ? "replicated" : "pinned") + " volume"))
+                    .build();
+        }
+        boolean stopped = volume.getHold().getHolder().equals(pair.getId())
+                && VolumeRecords.activeTasks(state, volume.getName()).stream()
+                        .noneMatch(task -> task.getNodeId().equals(volume.getNodeId()));
+        return stopped ? Replicas.with(volume, next -> next.setLast(true)) : volume;
+    }
+
+    private static boolean isCaughtUp(List<VolumeRecord> group) {
+        return group.stream()
+                .filter(Replicas::isConverting)
+                .allMatch(member -> Replicas.pair(member).getCaughtUp());
+    }
+
+    static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
+        ClusterState state = transaction.state();
+        switch (report.getState()) {
+            case READY -> transaction.put(Kind.VOLUME, Replicas.with(volume, pair -> pair.setCaughtUp(true)));
+            case SUCCEEDED -> {
+                if (Replicas.pair(volume).getLast()) {
+                    Replicas.putMoved(transaction, volume, completed(state, volume, now));
+                }
+            }
+            case FAILED ->
+                transaction.put(
+                        Kind.VOLUME,
+                        failed(
+                                cancelled(state, volume, now),
+                                "node " + VolumeRecords.ownerName(state, volume) + ": " + report.getError(),
+                                now));
+            case RUNNING, UNRECOGNIZED -> {}
+        }
+    }
+
+    private static VolumeRecord completed(ClusterState state, VolumeRecord volume, Instant now) {
+        VolumeRecord next =
+                Replicas.pair(volume).getFresh() ? volume : Replicas.nextGeneration(state, volume, volume.getNodeId());
+        VolumeRecord.Builder done = (Replicas.isReplicated(volume)
+                        ? Replicas.withoutPair(Replicas.replaced(next, Action.DELETE), Action.INSTALL, Action.DELETE)
+                        : alone(next, now))
+                .toBuilder();
+        done.getReplicationBuilder().clearError().clearFailedAt();
+        return done.build();
+    }
+
+    private static VolumeRecord cancelled(ClusterState state, VolumeRecord volume, Instant now) {
+        if (Replicas.isReplicated(volume)) {
+            return alone(volume, now);
+        }
+        VolumeRecord pinned = Replicas.withoutPair(volume, Action.DELETE, Action.DELETE);
+        // The next generation replaces the tasks that wait for the replica.
+        return Replicas.pair(volume).getFresh() && !volume.getNodeId().isEmpty()
+                ? Replicas.nextGeneration(state, pinned, volume.getNodeId())
+                : pinned;
+    }
+
+    private static VolumeRecord alone(VolumeRecord volume, Instant now) {
+        VolumeRecord.Builder next = Replicas.enter(volume, State.ALONE, now).toBuilder();
+        next.getReplicationBuilder().getPairBuilder().clearCaughtUp().clearLast().clearFresh();
+        return (volume.getHold().getHolder().equals(Replicas.pair(volume).getId()) ? next.clearHold() : next).build();
+    }
+
+    private static VolumeRecord failed(VolumeRecord volume, String error, Instant now) {
+        VolumeRecord.Builder next = volume.toBuilder();
+        next.getReplicationBuilder().setError(error).setFailedAt(ProtoTimes.timestamp(now));
+        return next.build();
+    }
+}

@@ -1,0 +1,115 @@
+package io.skep.control.volume;
+import java.util.ArrayList;
+import java.time.temporal.ChronoUnit;
+import io.skep.store.ClusterState;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import io.skep.control.model.ProtoTimes;
+import io.skep.wire.ReplicaPair;
+import io.skep.common.ReplicaPorts;
+import io.skep.common.ShellWords;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReplication;
+
+import io.skep.control.volume.VolumeObstacle.Choice;
+import io.skep.wire.ReplicaPair.State;
+
+/** Describes the replication of a volume for owners. */
+public final class ReplicaStatus {
+    private ReplicaStatus() {}
+
+    /** Returns the status of the standby's copy: "in sync", "syncing" or "outdated". */
+    public static String ofStandby(VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        if (Replicas.isInSync(volume)) {
+            return "in sync";
+        }
+        return pair.getState() == State.SYNCING ? "syncing" : "outdated";
+    }
+
+    /** Returns what the cluster is doing about a volume's replication, or why it cannot. */
+    public static String describe(ClusterState state, VolumeRecord volume) {
+        VolumeReplication replication = volume.getReplication();
+        ReplicaPair pair = replication.getPair();
+        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
+        if (!Replicas.isConverting(volume) && replication.getWanted() != replication.hasPair()) {
+            return replication.getError().isEmpty()
+                    ? "waiting for its node, or for other work on the volume to end"
+                    : replication.getError();
+        } else if (!replication.hasPair()) {
+            return "not replicated";
+        } else if (volume.getNodeId().isEmpty()) {
+            return "waiting for its first task";
+        } else if (!pair.getPrimaryError().isEmpty()) {
+            return "node " + VolumeRecords.ownerName(state, volume) + ": " + pair.getPrimaryError();
+        } else if (!pair.getStandbyError().isEmpty()) {
+            return "standby " + standby + ": " + pair.getStandbyError();
+        }
+        return switch (pair.getState()) {
+            case CONVERTING, REVERTING ->
+                pair.getLast() || volume.hasHold()
+                        ? "stopping its tasks, and copying the last changes"
+                        : "copying its data while the tasks run";
+            case ALONE -> alone(state, volume);
+            case SYNCING -> "syncing to standby " + standby + ": " + pair.getPercent() + " %";
+            case IN_SYNC -> "in sync with standby " + standby;
+            case PROMOTING -> "failing over to " + standby;
+            case RECOVERING, UNRECOGNIZED -> "comparing its replicas, because the cluster state was restored";
+        };
+    }
+
+    private static String alone(ClusterState state, VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
+        if (pair.getStandbyId().isEmpty()) {
+            return "no node can be its standby" + (pair.getObstacle().isEmpty() ? "" : " (" + pair.getObstacle() + ")");
+        }
+        return Replicas.isReady(state, pair.getStandbyId())
+                ? "waiting for standby " + standby + " to connect on TCP port " + ReplicaPorts.of(pair.getNumber())
+                : "standby " + standby + " is down";
+    }
+
+    /** Returns why no task may start on a replicated volume, or null. */
+    static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        String subject = "volume " + volume.getName();
+        String owner = VolumeRecords.ownerName(state, volume);
+        if (!Replicas.isReplicated(volume)) {
+            return null;
+        } else if (pair.getState() == State.PROMOTING) {
+            return new VolumeObstacle(
+                    subject + " is failing over to node " + VolumeRecords.nodeName(state, pair.getStandbyId()));
+        } else if (pair.getState() == State.RECOVERING) {
+            return new VolumeObstacle(
+                    "either replica of " + subject + " may be newer than the restored cluster state knows",
+                    new Choice("wait until both nodes have reconnected", ""),
+                    new Choice("choose the replica to use", "skep volume adopt " + volume.getName() + " --node NODE"));
+        } else if (!Replicas.isLost(state, volume.getNodeId()) && !pair.getPrimaryUnavailable()) {
+            return null;
+        }
+        List<Choice> choices = new ArrayList<>(List.of(new Choice("wait for the node", "")));
+        if (ReplicaCommands.isStandbyUsable(volume)) {
+            choices.add(adoptStandby(state, volume));
+        }
+        choices.add(new Choice("restore a backup", "skep volume restore " + volume.getName() + " --to NODE"));
+        String cause = Replicas.isInSync(volume)
+                ? pair.getObstacle()
+                : pair.getStandbyId().isEmpty() ? "it has no standby" : "its standby lacks acknowledged writes";
+        return new VolumeObstacle(
+                subject + " is on node " + owner + ", which is unavailable, and does not fail over"
+                        + (cause.isEmpty() ? " yet" : ": " + cause),
+                choices);
+    }
+
+    private static Choice adoptStandby(ClusterState state, VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
+        String loss = pair.hasInSyncUntil()
+                ? ", and lose the writes since "
+                        + ProtoTimes.instant(pair.getInSyncUntil()).truncatedTo(ChronoUnit.SECONDS)
+                : pair.getManual() ? ", and lose any writes from after the nodes lost contact" : "";
+        return new Choice(
+                "use the replica on " + standby + loss,
+                "skep volume adopt " + volume.getName() + " --node " + ShellWords.quote(standby));
+    }
+}

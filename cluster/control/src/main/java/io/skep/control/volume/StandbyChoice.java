@@ -1,0 +1,229 @@
+package io.skep.control.volume;
+import io.skep.store.ClusterState;
+import java.util.Comparator;
+import io.skep.store.view.DisplayFormat;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.time.Instant;
+import java.util.List;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeSpec;
+import io.skep.wire.NodeStatus;
+import io.skep.control.model.Nodes;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.function.Predicate;
+import io.skep.control.model.ProtoTimes;
+import io.skep.wire.ReplicaPair;
+import io.skep.common.ShellWords;
+import java.util.stream.Stream;
+import io.skep.wire.VolumeRecord;
+
+import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.RetiredReplica.Action;
+
+/** Gives the replicated volumes of a group one standby that can run their tasks, and replaces one that stays away. */
+final class StandbyChoice {
+    /** Covers a reboot or maintenance, after which only the differences are copied. */
+    static final Duration ABSENCE_MAX = Duration.ofMinutes(30);
+
+    private final ClusterState state;
+    private final VolumeGroup group;
+    private final MoveTargetCheck check;
+    private final Instant now;
+    private final Predicate<Instant> isDue;
+
+    /** @param isDue says whether a time has come, and otherwise wakes the loop then */
+    StandbyChoice(ClusterState state, VolumeGroup group, MoveTargetCheck check, Instant now, Predicate<Instant> isDue) {
+        this.state = state;
+        this.group = group;
+        this.check = check;
+        this.now = now;
+        this.isDue = isDue;
+    }
+
+    /** Returns whether a volume's standby may be replaced. It may be the last good copy while the primary is unwell. */
+    static boolean applies(ClusterState state, VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        return EnumSet.of(State.ALONE, State.SYNCING, State.IN_SYNC).contains(pair.getState())
+                && Replicas.isReady(state, volume.getNodeId())
+                && !pair.getPrimaryOutdated()
+                && !pair.getPrimaryUnavailable();
+    }
+
+    /** Returns the volumes, which {@link #applies} to, with their standby and its addresses. */
+    List<VolumeRecord> apply(List<VolumeRecord> volumes) {
+        List<VolumeRecord> observed = volumes.stream().map(this::observe).toList();
+        Node standby = choose(observed);
+        return observed.stream().map(volume -> assign(volume, standby)).toList();
+    }
+
+    private VolumeRecord observe(VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        Node standby = state.nodes().get(pair.getStandbyId());
+        if (pair.getStandbyId().isEmpty()) {
+            boolean retry = pair.getRejectedIdsCount() > 0
+                    && isDue.test(ProtoTimes.instant(pair.getRejectedAt()).plus(ReplicaConversion.RETRY_DELAY));
+            // A standby that was replaced in vain may be the only node that is left.
+            VolumeRecord freed = pair.getPrimaryError().isEmpty() ? Replicas.replaced(volume, Action.DELETE) : volume;
+            return retry ? Replicas.with(freed, ReplicaPair.Builder::clearRejectedIds) : freed;
+        } else if (standby == null) {
+            return Replicas.withoutStandby(volume, Action.DELETE, now);
+        } else if (!pair.getStandbyError().isEmpty() && !hasCopy(volume)) {
+            return Replicas.with(
+                    Replicas.withoutStandby(volume, Action.DELETE, now),
+                    next -> next.addRejectedIds(standby.getId())
+                            .setRejectedAt(ProtoTimes.timestamp(now))
+                            .setObstacle(DisplayFormat.name(standby) + ": " + pair.getStandbyError()));
+        }
+        boolean fit = pair.getStandbyError().isEmpty() && unfit(state, group, standby, check) == null;
+        return fit != pair.hasStandbyUnfitSince()
+                ? volume
+                : Replicas.with(volume, next -> {
+                    if (fit) {
+                        next.clearStandbyUnfitSince();
+                    } else {
+                        next.setStandbyUnfitSince(ProtoTimes.timestamp(now));
+                    }
+                });
+    }
+
+    private static boolean hasCopy(VolumeRecord volume) {
+        return Replicas.pair(volume).getState() != State.ALONE
+                || Replicas.pair(volume).getStandbyEstablished();
+    }
+
+    private @Nullable Node choose(List<VolumeRecord> volumes) {
+        for (VolumeRecord volume : volumes) {
+            Node target = VolumeRecords.isMoving(volume)
+                    ? state.nodes().get(volume.getMove().getTargetId())
+                    : null;
+            if (target != null && !target.getId().equals(group.sourceId()) && rejection(volumes, target) == null) {
+                return target;
+            }
+        }
+        VolumeRecord best = volumes.stream()
+                .filter(volume -> !Replicas.pair(volume).getStandbyId().isEmpty())
+                .min(Comparator.comparing((VolumeRecord volume) -> !Replicas.isInSync(volume))
+                        .thenComparing(volume -> -Replicas.pair(volume).getSizeBytes()))
+                .orElse(null);
+        Node present = best == null ? null : state.nodes().get(Replicas.pair(best).getStandbyId());
+        if (best != null && present != null && !isOverdue(best) && hasRoomFor(volumes, present)) {
+            return present;
+        }
+        return state.nodes().values().stream()
+                .filter(node -> !node.getId().equals(group.sourceId()) && rejection(volumes, node) == null)
+                .min(Comparator.comparing((Node node) -> !Nodes.isAvailable(node) || isNeededForQuorum(state, node))
+                        .thenComparing(this::standbyCount)
+                        .thenComparing(Node::getId))
+                .orElse(present);
+    }
+
+    private boolean isOverdue(VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        return pair.hasStandbyUnfitSince()
+                && (!hasCopy(volume)
+                        || isDue.test(ProtoTimes.instant(pair.getStandbyUnfitSince())
+                                .plus(ABSENCE_MAX)));
+    }
+
+    private static boolean hasRoomFor(List<VolumeRecord> volumes, Node node) {
+        return volumes.stream()
+                .noneMatch(volume -> Replicas.pair(volume).getRejectedIdsList().contains(node.getId()));
+    }
+
+    private long standbyCount(Node node) {
+        return state.volumes().values().stream()
+                .filter(volume -> Replicas.pair(volume).getStandbyId().equals(node.getId()))
+                .count();
+    }
+
+    private @Nullable String rejection(List<VolumeRecord> volumes, Node node) {
+        for (VolumeRecord volume : volumes) {
+            String occupied = occupied(volume, node);
+            if (occupied != null) {
+                return occupied;
+            } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())
+                    && !Replicas.pair(volume).getStandbyError().isEmpty()) {
+                return Replicas.pair(volume).getStandbyError();
+            }
+        }
+        return hasRoomFor(volumes, node) ? unfit(state, group, node, check) : "it failed to set up a replica";
+    }
+
+    /** Returns why an earlier replica of a volume keeps a node from becoming its standby, or null. */
+    static @Nullable String occupied(VolumeRecord volume, Node node) {
+        return volume.getReplication().getRetiredList().stream()
+                .filter(replica -> replica.getNodeId().equals(node.getId())
+                        && replica.getPair().getId().equals(Replicas.pair(volume).getId()))
+                .map(replica -> replica.getAction() == Action.KEEP
+                        ? "it keeps an earlier replica; delete that with \"skep volume rm " + volume.getName()
+                                + " --node " + ShellWords.quote(DisplayFormat.name(node)) + "\""
+                        : "it has yet to delete an earlier replica")
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns why a node could not take over the tasks of a group now, or null. */
+    static @Nullable String unfit(ClusterState state, VolumeGroup group, Node node, MoveTargetCheck check) {
+        String unsupported = Replicas.unsupported(node);
+        if (unsupported != null) {
+            return "it " + unsupported;
+        } else if (node.getStatus().getState() != NodeStatus.State.READY) {
+            return "it is down";
+        } else if (node.getSpec().getAvailability() != NodeSpec.Availability.ACTIVE) {
+            return VolumeGroup.isDrained(node) ? "it is drained" : "it is paused";
+        }
+        return check.rejection(state, group.tasks(), node);
+    }
+
+    private static boolean isNeededForQuorum(ClusterState state, Node node) {
+        return node.getRole() == NodeRole.MANAGER
+                && state.nodes().values().stream()
+                                .filter(each -> each.getRole() == NodeRole.MANAGER)
+                                .count()
+                        <= 2;
+    }
+
+    private VolumeRecord assign(VolumeRecord volume, @Nullable Node standby) {
+        if (standby == null || occupied(volume, standby) != null || !hasRoomFor(List.of(volume), standby)) {
+            return Replicas.pair(volume).getRejectedIdsCount() > 0
+                            || !Replicas.pair(volume).getStandbyId().isEmpty()
+                    ? volume
+                    : Replicas.with(volume, pair -> pair.setObstacle(shortage(volume)));
+        }
+        VolumeRecord next = volume;
+        boolean manual = isNeededForQuorum(state, standby);
+        if (!Replicas.pair(volume).getStandbyId().equals(standby.getId())) {
+            next = Replicas.withoutStandby(volume, hasCopy(volume) ? Action.REPLACED : Action.DELETE, now);
+        } else if (Replicas.pair(volume).getManual() != manual) {
+            // The primary has to give up its standing permission, or get one, before the record can be trusted again.
+            next = Replicas.enter(volume, State.ALONE, now);
+        }
+        Node owner = Objects.requireNonNull(state.nodes().get(group.sourceId()));
+        return Replicas.with(
+                next,
+                pair -> pair.setStandbyId(standby.getId())
+                        .setManual(manual)
+                        .setPrimaryAddress(owner.getStatus().getAddr())
+                        .setStandbyAddress(standby.getStatus().getAddr())
+                        .clearImages()
+                        .addAllImages(group.tasks().stream()
+                                .map(task -> task.getSpec().getContainer().getImage())
+                                .distinct()
+                                .sorted()
+                                .toList()));
+    }
+
+    private String shortage(VolumeRecord volume) {
+        return state.nodes().values().stream()
+                .filter(node -> !node.getId().equals(group.sourceId()))
+                .sorted(Comparator.comparing((Node node) -> !Nodes.isAvailable(node))
+                        .thenComparing(DisplayFormat::name))
+                .flatMap(node -> Stream.ofNullable(rejection(List.of(volume), node))
+                        .map(why -> DisplayFormat.name(node) + ": " + why))
+                .findFirst()
+                .orElse("the cluster has no other node that can take all volumes of its tasks");
+    }
+}

@@ -1,0 +1,76 @@
+package io.skep.control.volume;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import java.time.Instant;
+import java.util.List;
+import io.skep.wire.Node;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.skep.store.Transaction;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeRecord;
+
+import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.VolumeMove.Phase;
+
+/**
+ * The move of replicated volumes. It waits until the target is their standby and in sync, stops the tasks, and
+ * exchanges the roles once the primary has stepped down. {@link StandbyChoice} makes the target the standby.
+ */
+final class Switchover {
+    private Switchover() {}
+
+    static boolean awaitsDemotion(VolumeRecord volume) {
+        return volume.getMove().getSwitchover() && volume.getMove().getPhase() == Phase.FINAL_COPY;
+    }
+
+    /** Advances a move whose nodes are both up. */
+    static void advance(Transaction transaction, Instant now, VolumeMove state, MoveTargetCheck check) {
+        ClusterState cluster = transaction.state();
+        Move move = new Move(transaction, now, state);
+        List<VolumeRecord> volumes = Move.records(cluster, state);
+        Node target = Objects.requireNonNull(cluster.nodes().get(state.getTargetId()));
+        boolean inSync = volumes.stream()
+                .map(Replicas::pair)
+                .allMatch(pair -> pair.getState() == State.IN_SYNC
+                        && pair.getStandbyId().equals(target.getId()));
+        if (state.getPhase() == Phase.WAITING) {
+            VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
+            String rejection = Replicas.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
+            if (group.volumes().size() != volumes.size()) {
+                move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");
+            } else if (rejection != null) {
+                move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + ": " + rejection);
+            } else if (inSync && volumes.stream().noneMatch(each -> each.hasHold() || VolumeRecords.isReserved(each))) {
+                new Move(transaction, now, state.toBuilder().setAttempt(state.getAttempt() + 1).build()).hold();
+            }
+        } else if (!inSync) {
+            move.retry("the replicas are no longer in sync");
+        } else if (state.getPhase() == Phase.STOPPING && VolumeMover.haveStopped(cluster, state)) {
+            move.startDemotion();
+        } else if (state.getPhase() == Phase.FINAL_COPY
+                && volumes.stream().allMatch(volume -> Replicas.pair(volume).getReleased())) {
+            move.completeSwitchover();
+        }
+    }
+
+    private static @Nullable String rejection(ClusterState state, VolumeGroup group, Node target, MoveTargetCheck check) {
+        return group.volumes().stream()
+                .map(Replicas::pair)
+                .filter(pair -> pair.getRejectedIdsList().contains(target.getId()))
+                .map(_ -> "it failed to set up a replica; see its log, and try again in ten minutes")
+                .findFirst()
+                .orElseGet(() -> group.rejection(state, target, check));
+    }
+
+    /** Returns what a move waits for before it stops the tasks. */
+    static String awaited(ClusterState state, VolumeMove move) {
+        String target = VolumeRecords.nodeName(state, move.getTargetId());
+        return Move.records(state, move).stream()
+                .filter(volume -> !Replicas.isInSync(volume))
+                .map(volume -> "copying volume " + volume.getName() + " to " + target + ": "
+                        + Replicas.pair(volume).getPercent() + " %")
+                .findFirst()
+                .orElse("waiting for a backup or an update of the volume to end");
+    }
+}

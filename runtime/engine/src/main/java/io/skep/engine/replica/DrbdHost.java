@@ -1,0 +1,119 @@
+package io.skep.engine.replica;
+import java.util.ArrayList;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+import io.skep.common.ReplicaPorts;
+import io.skep.common.ShellWords;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.StandardCopyOption;
+
+/**
+ * The DRBD module of this host, and the handler that the kernel calls.
+ *
+ * <p>A primary that loses its peer freezes, and asks the handler. That only looks for a file, so a permission works
+ * without the daemon. Thread-safe.
+ */
+public final class DrbdHost {
+    private static final Path STATUS = Path.of("/proc/drbd");
+    private static final Path HANDLER_SETTING = Path.of("/sys/module/drbd/parameters/usermode_helper");
+    private static final int HANDLER_LENGTH_MAX = 79;
+
+    /**
+     * Exit code 4 tells DRBD that the peer is outdated. A replica that has had an I/O error would call itself consistent
+     * after a reboot, so it is marked, unless it is a primary whose peer is no better.
+     */
+    private static final String HANDLER = """
+            #!/bin/sh
+            run=%s
+            case $1 in
+              fence-peer) [ -e "$run/$2.alone" ] && exit 4; exit 1 ;;
+              local-io-error)
+                line=$(grep "^ *${2#minor-}: " /proc/drbd)
+                case $line in *ro:Primary*/UpToDate\\ *|*ro:Secondary*) : >"$run/$2/%s" && sync "$run/$2/" ;; esac ;;
+            esac
+            exit 0
+            """;
+
+    private final Path directory;
+    private final Path runDirectory;
+    private boolean prepared;
+
+    /**
+     * Does no I/O, so that a host without replicas pays nothing.
+     *
+     * @param directory of the replicas
+     * @param runDirectory is emptied by a boot
+     */
+    public DrbdHost(Path directory, Path runDirectory) {
+        this.directory = directory;
+        this.runDirectory = runDirectory;
+    }
+
+    /** @param number unique among the replicas of this host */
+    public DrbdResource resource(String id, int number) throws IOException {
+        if (!id.matches("[a-z0-9][a-z0-9-]{0,39}") || number < 0 || number >= ReplicaPorts.COUNT) {
+            throw new IOException("invalid replica \"" + id + "\"");
+        }
+        Path replicas = Files.createDirectories(directory).toRealPath();
+        // The files are whole file systems.
+        Files.setAttribute(replicas, "unix:mode", 0700);
+        return new DrbdResource(this, replicas.resolve(id), Files.createDirectories(runDirectory), number);
+    }
+
+    /** Returns the resources that have been set up since the host booted. */
+    public List<DrbdResource> active() throws IOException {
+        List<DrbdResource> resources = new ArrayList<>();
+        if (Files.isDirectory(runDirectory)) {
+            try (DirectoryStream<Path> links = Files.newDirectoryStream(runDirectory, DrbdResource.MINOR + "*")) {
+                for (Path link : links) {
+                    resources.add(resource(
+                            String.valueOf(Files.readSymbolicLink(link).getFileName()),
+                            Integer.parseInt(String.valueOf(link.getFileName()).substring(DrbdResource.MINOR.length()))));
+                }
+            }
+        }
+        return resources;
+    }
+
+    @Nullable
+    DrbdStatus status(int minor) throws IOException {
+        return Files.exists(STATUS) ? DrbdStatus.parse(Files.readString(STATUS, StandardCharsets.ISO_8859_1), minor) : null;
+    }
+
+    /** Loads the module, and installs the handler. */
+    synchronized void prepare() throws IOException {
+        if (prepared) {
+            return;
+        }
+        var _ = Programs.find("drbdsetup-84");
+        if (!Files.exists(STATUS)) {
+            try {
+                var _ = Programs.run("modprobe", "drbd");
+            } catch (IOException e) {
+                throw new IOException("the kernel lacks DRBD; on Ubuntu, install linux-modules-extra", e);
+            }
+        }
+        String status = Files.readString(STATUS, StandardCharsets.ISO_8859_1);
+        Path handler = directory.toRealPath().resolve("handler");
+        if (!status.startsWith("version: 8.4")) {
+            throw new IOException("the host has another DRBD than the kernel's own version 8.4; remove that module");
+        } else if (status.contains(" cs:") && !Files.readString(HANDLER_SETTING).strip().equals(handler.toString())) {
+            throw new IOException("another program uses DRBD on this host, and DRBD has only one handler");
+        } else if (handler.toString().length() > HANDLER_LENGTH_MAX) {
+            throw new IOException("DRBD cannot run " + handler + ", whose path is too long; use a shorter data-root");
+        }
+        Path written = handler.resolveSibling("handler.new");
+        Files.writeString(written, HANDLER.formatted(ShellWords.quote(runDirectory.toString()), DrbdResource.FAILED));
+        Files.setAttribute(written, "unix:mode", 0700);
+        Files.move(written, handler, StandardCopyOption.ATOMIC_MOVE);
+        if (!Files.isExecutable(handler)) {
+            throw new IOException("DRBD cannot run " + handler + "; mount its file system without noexec");
+        }
+        Files.writeString(HANDLER_SETTING, handler.toString());
+        prepared = true;
+    }
+}

@@ -1,0 +1,56 @@
+package io.skep.engine.replica;
+import java.util.regex.Matcher;
+import org.jspecify.annotations.Nullable;
+import java.util.regex.Pattern;
+
+/**
+ * One device in {@code /proc/drbd}, with DRBD's own names for its states.
+ *
+ * @param suspended whether its I/O is frozen
+ * @param percent of the running sync
+ */
+public record DrbdStatus(
+        String connection, String role, String peerRole, String disk, String peerDisk, boolean suspended, int percent) {
+    private static final Pattern DEVICE = Pattern.compile(
+            " *([0-9]+): cs:(\\w+) ro:(\\w+)/(\\w+) ds:(\\w+)/(\\w+) . (.).*((?:\n(?! *[0-9]+: ).*)*)");
+    private static final Pattern PROGRESS = Pattern.compile("sync'ed: *([0-9]{1,3})");
+
+    /** Returns the state of a device, or null if it does not exist. */
+    static @Nullable DrbdStatus parse(String text, int minor) {
+        Matcher device = DEVICE.matcher(text);
+        while (device.find()) {
+            if (device.group(1).equals(Integer.toString(minor))) {
+                Matcher progress = PROGRESS.matcher(device.group(8));
+                return new DrbdStatus(
+                        device.group(2),
+                        device.group(3),
+                        device.group(4),
+                        device.group(5),
+                        device.group(6),
+                        device.group(7).equals("s"),
+                        progress.find() ? Integer.parseInt(progress.group(1)) : 0);
+            }
+        }
+        return null;
+    }
+
+    public boolean isPrimary() {
+        return role.equals("Primary");
+    }
+
+    public boolean isStandalone() {
+        return connection.equals("StandAlone");
+    }
+
+    public boolean isConnected() {
+        return connection.equals("Connected");
+    }
+
+    public boolean isSyncing() {
+        return connection.matches("Sync.*|PausedSync.|StartingSync.|WFBitMap.|WFSyncUUID");
+    }
+
+    public boolean isDiskless() {
+        return disk.matches("Diskless|Failed");
+    }
+}

@@ -1,0 +1,232 @@
+package io.skep.task;
+import io.skep.linux.AtomicFiles;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
+import io.skep.engine.replica.DrbdResource;
+import io.skep.engine.replica.DrbdStatus;
+import java.time.Duration;
+import io.skep.common.EngineException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import io.skep.linux.KernelFile;
+import java.util.List;
+import java.nio.file.Path;
+import io.skep.wire.Peer;
+import io.skep.engine.volume.ReplicaData;
+import io.skep.agent.exec.ReplicaDevice;
+import io.skep.wire.ReplicaOrder;
+import java.nio.charset.StandardCharsets;
+import io.grpc.Status;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.volume.Volumes;
+
+/** A replica on this host: a DRBD resource, and the engine's volume in its file system. */
+final class EngineReplica implements ReplicaDevice {
+    /** The volume grows when less than this part of it is free, so that a fast writer does not fill it first. */
+    private static final double FREE_MIN = 0.3;
+
+    private static final long FREE_BYTES_ENOUGH = 32L << 30;
+    private static final long HEADROOM_BYTES_MIN = 128L << 20;
+    private static final Duration KILL_WAIT = Duration.ofSeconds(30);
+
+    private final DrbdResource resource;
+    private final String id;
+    private final String name;
+    private final ReplicaOrder order;
+    private final Volumes volumes;
+    private final Containers containers;
+
+    EngineReplica(DrbdResource resource, String name, ReplicaOrder order, Volumes volumes, Containers containers) {
+        this.resource = resource;
+        this.id = String.valueOf(resource.directory().getFileName());
+        this.name = name;
+        this.order = order;
+        this.volumes = volumes;
+        this.containers = containers;
+    }
+
+    DrbdResource resource() {
+        return resource;
+    }
+
+    /** Returns the size of a replica for this much data. A fifteenth goes to the inode tables. */
+    static long sizeFor(long dataBytes) {
+        return (dataBytes + Math.clamp(dataBytes * 2 / 3, HEADROOM_BYTES_MIN, 2 * FREE_BYTES_ENOUGH)) * 16 / 15;
+    }
+
+    @Override
+    public Status status() throws IOException {
+        DrbdStatus status = resource.status();
+        boolean known = ReplicaData.idOf(volumes.find(name)).equals(id);
+        if (status == null || !status.isPrimary()) {
+            if (known) {
+                // Its record has survived a power cut.
+                volumes.replicas().detach(id);
+            }
+            known = false;
+        }
+        if (status == null) {
+            return new Status(Link.STANDALONE, false, false, Disk.DOWN, Disk.DOWN, false, false, false, null, 0);
+        }
+        Link link = status.isStandalone()
+                ? Link.STANDALONE
+                : status.isConnected() ? Link.CONNECTED : status.isSyncing() ? Link.SYNCING : Link.CONNECTING;
+        String[] peer = resource.peer().split(" ", -1);
+        return new Status(
+                link,
+                status.isPrimary(),
+                status.peerRole().equals("Primary"),
+                disk(status.disk()),
+                link == Link.CONNECTED || link == Link.SYNCING ? disk(status.peerDisk()) : Disk.DOWN,
+                status.suspended(),
+                known,
+                resource.mayWriteAlone(),
+                link == Link.STANDALONE || peer.length != 3 ? null : new Peer(peer[0], peer[1], peer[2]),
+                status.percent());
+    }
+
+    private static Disk disk(String state) {
+        return switch (state) {
+            case "UpToDate" -> Disk.UP_TO_DATE;
+            case "Consistent" -> Disk.CONSISTENT;
+            case "Outdated" -> Disk.OUTDATED;
+            case "Diskless", "Failed" -> Disk.FAILED;
+            case "DUnknown" -> Disk.DOWN;
+            default -> Disk.INCONSISTENT;
+        };
+    }
+
+    @Override
+    public void attach(long sizeBytes, boolean create) throws IOException {
+        resource.attach(sizeBytes, create);
+    }
+
+    @Override
+    public void connect(Peer peer, boolean discard) throws IOException {
+        resource.connect(
+                peer.localAddress(),
+                peer.address(),
+                order.getPair().getSecret(),
+                discard,
+                String.join(" ", peer.nodeId(), peer.localAddress(), peer.address()));
+    }
+
+    @Override
+    public void disconnect() throws IOException {
+        resource.disconnect();
+    }
+
+    @Override
+    public void permit(boolean alone) throws IOException {
+        resource.setMayWriteAlone(alone);
+    }
+
+    @Override
+    public void resume() throws IOException {
+        resource.resume();
+    }
+
+    @Override
+    public void promote(boolean force) throws IOException {
+        resource.promote(force);
+    }
+
+    @Override
+    public void mount() throws IOException {
+        if (resource.mount()) {
+            volumes.replicas().attach(name, order.getLabelsMap(), resource.mountPoint());
+        }
+    }
+
+    @Override
+    public void release() throws IOException {
+        volumes.replicas().detach(id);
+        List<Thread> kills = containers.all().stream()
+                .filter(container -> VolumeUsers.isRunning(container.record())
+                        && container.record().getMountsList().stream()
+                                .anyMatch(mount -> mount.getSource().startsWith(resource.mountPoint() + "/")))
+                .map(container -> Thread.startVirtualThread(() -> kill(container)))
+                .toList();
+        // A process cannot die while its write is frozen, and the freeze may begin at any time.
+        long deadline = System.nanoTime() + KILL_WAIT.toNanos();
+        boolean aborted = false;
+        do {
+            DrbdStatus status = resource.status();
+            if (!aborted && status != null && (status.suspended() || (status.isPrimary() && status.isDiskless()))) {
+                resource.abortWrites();
+                aborted = true;
+            }
+        } while (!haveEnded(kills) && System.nanoTime() - deadline < 0);
+        resource.demote();
+        DrbdStatus status = resource.status();
+        if (status != null && status.isDiskless()) {
+            resource.down();
+        }
+    }
+
+    private static boolean haveEnded(List<Thread> threads) throws IOException {
+        try {
+            for (Thread thread : threads) {
+                if (!thread.join(Duration.ofMillis(200))) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the operation was cancelled");
+        }
+    }
+
+    private static void kill(Container container) {
+        try {
+            container.kill("KILL");
+        } catch (EngineException | InterruptedException _) {
+            // It has stopped by itself, or the unmount reports that it has not.
+        }
+    }
+
+    @Override
+    public void down() throws IOException {
+        release();
+        resource.down();
+    }
+
+    @Override
+    public void grow(long sizeBytes) throws IOException {
+        resource.allocate(sizeBytes);
+        if (ReplicaData.idOf(volumes.find(name)).equals(id)) {
+            resource.growFileSystem();
+        }
+    }
+
+    @Override
+    public long neededBytes() throws IOException {
+        if (!ReplicaData.idOf(volumes.find(name)).equals(id)) {
+            return 0;
+        }
+        FileStore disk = Files.getFileStore(resource.mountPoint());
+        long free = disk.getUsableSpace() - volumes.replicas().demandBytes(name);
+        long total = disk.getTotalSpace();
+        // The standby has to have the present size too, and to know of it.
+        return free >= Math.min((long) (total * FREE_MIN), FREE_BYTES_ENOUGH)
+                ? resource.sizeBytes()
+                : Math.ceilDiv(sizeFor(total - free), HEADROOM_BYTES_MIN) * HEADROOM_BYTES_MIN + HEADROOM_BYTES_MIN;
+    }
+
+    @Override
+    public long primaryGeneration() throws IOException {
+        Path file = resource.directory().resolve("generation");
+        return Files.exists(file) ? KernelFile.numberAt(Files.readString(file), 0) : 0;
+    }
+
+    @Override
+    public void setPrimaryGeneration(long generation) throws IOException {
+        if (primaryGeneration() != generation) {
+            AtomicFiles.write(
+                    resource.directory().resolve("generation"), (generation + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+    }
+}

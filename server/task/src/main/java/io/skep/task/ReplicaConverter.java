@@ -1,0 +1,117 @@
+package io.skep.task;
+import io.skep.linux.AtomicFiles;
+import java.nio.file.DirectoryStream;
+import io.skep.linux.DiskSync;
+import io.skep.engine.replica.DrbdResource;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.concurrent.locks.Lock;
+import java.util.Map;
+import java.util.Objects;
+import java.nio.file.Path;
+import io.skep.engine.volume.ReplicaData;
+import io.skep.wire.ReplicaOrder;
+import io.skep.wire.ReplicaPair;
+import java.nio.file.StandardCopyOption;
+import io.skep.agent.exec.TaskFailure;
+import java.util.TreeMap;
+import io.skep.engine.copy.TreeMirror;
+import io.skep.wire.VolumeOperation;
+
+/**
+ * Copies a volume's directory into a new replica, or a replica into a directory. The whole directory is copied, with
+ * the checkpoints and the state of shipped files. The source stays the volume until the leader has committed the result.
+ */
+final class ReplicaConverter implements VolumeWorker {
+    private final VolumeOperation operation;
+    private final EngineReplicas replicas;
+    private final VolumePasses passes;
+
+    ReplicaConverter(VolumeOperation operation, EngineReplicas replicas, VolumePasses passes) {
+        this.operation = operation;
+        this.replicas = replicas;
+        this.passes = passes;
+    }
+
+    /** Returns the complete copy that the conversion of an epoch has made of a replica. */
+    static Path exported(DrbdResource resource, ReplicaPair pair) {
+        return resource.directory().resolve("export-" + pair.getEpoch());
+    }
+
+    @Override
+    public void update(VolumeOperation next) {
+        passes.update(next);
+    }
+
+    @Override
+    public void run() throws IOException, TaskFailure, InterruptedException {
+        ReplicaOrder order = operation.getReplica();
+        EngineReplica replica = replicas.open(operation);
+        if (order.getRole() == ReplicaOrder.Role.REVERT) {
+            export(replica.resource(), order.getPair());
+            return;
+        }
+        Lock lock = replicas.lock(order.getPair().getId());
+        try {
+            fill(replica, order.getPair());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** A daemon that restarts repeats the operation, while its first result may still be committed. */
+    private void fill(EngineReplica replica, ReplicaPair pair) throws IOException, TaskFailure, InterruptedException {
+        DrbdResource resource = replica.resource();
+        Path done = resource.directory().resolve("filled");
+        if (Files.exists(done)) {
+            return;
+        }
+        Path home = Objects.requireNonNull(
+                Path.of(passes.requireVolumes().getFirst().getMountpoint()).getParent());
+        replica.down();
+        AtomicFiles.deleteTree(resource.directory());
+        resource.attach(Math.max(pair.getSizeBytes(), EngineReplica.sizeFor(ReplicaData.footprintBytes(home))), true);
+        // The replica is blank, and has no peer yet.
+        resource.promote(true);
+        resource.format();
+        if (!resource.mount()) {
+            throw new IOException("mounting the new replica takes too long");
+        }
+        Path staging = Files.createDirectory(resource.mountPoint().resolve(".conversion"));
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(copy(home, staging))) {
+            for (Path entry : entries) {
+                Files.move(entry, resource.mountPoint().resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        AtomicFiles.deleteTree(staging);
+        DiskSync.fileSystem(resource.mountPoint());
+        AtomicFiles.write(done, new byte[0]);
+    }
+
+    private void export(DrbdResource resource, ReplicaPair pair) throws IOException, TaskFailure, InterruptedException {
+        if (Files.exists(exported(resource, pair))) {
+            return;
+        }
+        var _ = passes.requireVolumes();
+        Path staging = resource.directory().resolve("export");
+        AtomicFiles.deleteTree(staging);
+        try {
+            // With the dot, the source may be a mount point.
+            Path copy = copy(resource.mountPoint().resolve("."), Files.createDirectory(staging));
+            Files.move(copy, exported(resource, pair), StandardCopyOption.ATOMIC_MOVE);
+            DiskSync.directory(resource.directory());
+        } finally {
+            AtomicFiles.deleteTree(staging);
+        }
+    }
+
+    private Path copy(Path source, Path directory) throws IOException, InterruptedException {
+        try (TreeMirror mirror =
+                new TreeMirror(new TreeMap<>(Map.of("volume", source)), directory, InstantSource.system())) {
+            passes.run(mirror.begin(), mirror::pass);
+        }
+        passes.requireNoWriters(true);
+        return directory.resolve("volume");
+    }
+}

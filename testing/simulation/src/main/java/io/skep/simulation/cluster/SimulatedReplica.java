@@ -1,0 +1,312 @@
+package io.skep.simulation.cluster;
+import java.util.HashSet;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import io.skep.wire.Peer;
+import io.skep.agent.exec.ReplicaDevice;
+import java.util.Set;
+import io.grpc.Status;
+
+/** A model of one node's DRBD resource: its disk states, handshake and fencing, and the writes that its disk has. */
+final class SimulatedReplica implements ReplicaDevice {
+    final Set<Integer> writes = new HashSet<>();
+
+    /** A planted bug. */
+    boolean keepsPermission;
+
+    /** Runs before each call, so that faults and writes happen between any two. */
+    private final Runnable meanwhile;
+
+    // On disk.
+    private boolean created;
+    private Disk stored = Disk.INCONSISTENT;
+    /** It has begun a new data generation, which its peer lacks. */
+    private boolean ahead;
+
+    private long primaryGeneration;
+
+    // In the kernel.
+    private Disk disk = Disk.DOWN;
+    private boolean primary;
+    private boolean mounted;
+    private boolean frozen;
+    private boolean permitted;
+    private boolean discards;
+    private @Nullable Peer peer;
+    private @Nullable SimulatedReplica linked;
+    private boolean syncTarget;
+
+    SimulatedReplica(Runnable meanwhile) {
+        this.meanwhile = meanwhile;
+    }
+
+    /** Makes it the first primary of a new volume. */
+    void format() {
+        created = true;
+        primary = true;
+        ahead = true;
+        setDisk(Disk.UP_TO_DATE);
+    }
+
+    private void setDisk(Disk state) {
+        disk = state;
+        stored = state == Disk.UP_TO_DATE ? Disk.CONSISTENT : state;
+    }
+
+    private boolean hasDisk() {
+        return disk != Disk.DOWN && disk != Disk.FAILED;
+    }
+
+    boolean isUpToDate() {
+        return disk == Disk.UP_TO_DATE;
+    }
+
+    boolean isLinked() {
+        return linked != null;
+    }
+
+    String peerId() {
+        return peer == null ? "" : peer.nodeId();
+    }
+
+    /** Returns the writes that the application could read just before, or null if this one is not acknowledged. */
+    @Nullable
+    Set<Integer> write(int number) {
+        SimulatedReplica other = linked;
+        SimulatedReplica source = disk == Disk.UP_TO_DATE ? this : other;
+        if (!primary || !mounted || frozen || source == null || source.disk != Disk.UP_TO_DATE) {
+            return null;
+        }
+        Set<Integer> seen = Set.copyOf(source.writes);
+        source.writes.add(number);
+        SimulatedReplica copy = disk == Disk.UP_TO_DATE ? other : this;
+        if (copy != null && copy.hasDisk()) {
+            copy.writes.add(number);
+        } else {
+            source.ahead = true;
+        }
+        return seen;
+    }
+
+    /** Connects two resources that name each other, and compares their data. */
+    void meet(SimulatedReplica other) {
+        if (primary && other.primary) {
+            giveUp(other);
+            return;
+        }
+        linked = other;
+        other.linked = this;
+        compare(other);
+    }
+
+    private void giveUp(SimulatedReplica other) {
+        loseLink();
+        peer = null;
+        other.peer = null;
+    }
+
+    private void compare(SimulatedReplica other) {
+        int order = !hasDisk() || !other.hasDisk() ? 0 : rank() - other.rank();
+        if (order == 0 && ahead && other.ahead && hasDisk() && other.hasDisk()) {
+            order = Boolean.compare(other.discards, discards);
+            if (order == 0) {
+                giveUp(other);
+                return;
+            }
+        }
+        SimulatedReplica target = order < 0 ? this : other;
+        SimulatedReplica source = order < 0 ? other : this;
+        if (order != 0 && target.primary && target.disk == Disk.UP_TO_DATE) {
+            giveUp(other);
+            return;
+        } else if (order != 0) {
+            source.setDisk(Disk.UP_TO_DATE);
+            target.setDisk(Disk.INCONSISTENT);
+            target.syncTarget = true;
+            target.ahead = false;
+        } else if (hasDisk() && other.hasDisk() && stored == Disk.CONSISTENT) {
+            setDisk(Disk.UP_TO_DATE);
+            other.setDisk(Disk.UP_TO_DATE);
+        }
+        discards = false;
+        other.discards = false;
+        frozen = false;
+        other.frozen = false;
+    }
+
+    private int rank() {
+        return stored == Disk.INCONSISTENT ? 0 : ahead ? 3 : stored == Disk.OUTDATED ? 1 : 2;
+    }
+
+    /** Completes a running sync. */
+    void catchUp() {
+        SimulatedReplica source = linked;
+        if (syncTarget && source != null && hasDisk() && source.disk == Disk.UP_TO_DATE) {
+            writes.clear();
+            writes.addAll(source.writes);
+            setDisk(Disk.UP_TO_DATE);
+            source.ahead = false;
+            syncTarget = false;
+        }
+    }
+
+    void loseLink() {
+        SimulatedReplica other = linked;
+        if (other != null) {
+            leave(other);
+            other.leave(this);
+        }
+    }
+
+    /** A primary asks its handler, unless it knows that the peer cannot be promoted. */
+    private void leave(SimulatedReplica other) {
+        linked = null;
+        syncTarget = false;
+        boolean harmless = other.disk == Disk.INCONSISTENT || other.disk == Disk.OUTDATED;
+        frozen = primary && !harmless && !permitted;
+    }
+
+    /** Includes the handler's mark. */
+    void failDisk() {
+        SimulatedReplica other = linked;
+        if (hasDisk()) {
+            if (stored == Disk.CONSISTENT && (!primary || (other != null && other.disk == Disk.UP_TO_DATE))) {
+                stored = Disk.OUTDATED;
+            }
+            disk = Disk.FAILED;
+            syncTarget = false;
+            if (other != null) {
+                other.syncTarget = false;
+            }
+        }
+    }
+
+    void losePower() {
+        loseLink();
+        disk = Disk.DOWN;
+        primary = false;
+        mounted = false;
+        frozen = false;
+        permitted = false;
+        peer = null;
+    }
+
+    @Override
+    public Status status() {
+        meanwhile.run();
+        SimulatedReplica other = linked;
+        Link link = peer == null
+                ? Link.STANDALONE
+                : other == null ? Link.CONNECTING : syncTarget || other.syncTarget ? Link.SYNCING : Link.CONNECTED;
+        return new Status(
+                link,
+                primary,
+                other != null && other.primary,
+                disk,
+                other == null ? Disk.DOWN : other.disk,
+                frozen,
+                mounted,
+                permitted,
+                peer,
+                0);
+    }
+
+    @Override
+    public void attach(long sizeBytes, boolean create) throws IOException {
+        meanwhile.run();
+        if (!created && !create) {
+            throw new IOException("its replica is missing");
+        }
+        created = true;
+        disk = stored;
+        if (linked != null) {
+            compare(linked);
+        }
+    }
+
+    @Override
+    public void connect(Peer other, boolean discard) {
+        meanwhile.run();
+        peer = other;
+        discards = discard;
+    }
+
+    @Override
+    public void disconnect() {
+        meanwhile.run();
+        loseLink();
+        peer = null;
+    }
+
+    @Override
+    public void permit(boolean alone) {
+        meanwhile.run();
+        permitted = alone || (permitted && keepsPermission);
+    }
+
+    @Override
+    public void resume() {
+        meanwhile.run();
+        frozen = false;
+    }
+
+    @Override
+    public void promote(boolean force) throws IOException {
+        meanwhile.run();
+        SimulatedReplica other = linked;
+        boolean allowed = other == null
+                ? hasDisk() && (force || (permitted && stored == Disk.CONSISTENT))
+                : !other.primary && (disk == Disk.UP_TO_DATE || other.disk == Disk.UP_TO_DATE);
+        if (!allowed) {
+            throw new IOException("the state change was refused");
+        } else if (other == null) {
+            setDisk(Disk.UP_TO_DATE);
+            ahead = true;
+        }
+        primary = true;
+        discards = false;
+    }
+
+    @Override
+    public void mount() {
+        meanwhile.run();
+        mounted = primary;
+    }
+
+    @Override
+    public void release() {
+        meanwhile.run();
+        if (frozen || disk == Disk.FAILED) {
+            losePower();
+        }
+        mounted = false;
+        primary = false;
+    }
+
+    @Override
+    public void down() {
+        release();
+        if (linked != null && linked.primary && disk == Disk.UP_TO_DATE) {
+            setDisk(Disk.OUTDATED);
+        }
+        losePower();
+    }
+
+    @Override
+    public void grow(long sizeBytes) {}
+
+    @Override
+    public long neededBytes() {
+        return 0;
+    }
+
+    @Override
+    public long primaryGeneration() {
+        return primaryGeneration;
+    }
+
+    @Override
+    public void setPrimaryGeneration(long generation) {
+        primaryGeneration = generation;
+    }
+}

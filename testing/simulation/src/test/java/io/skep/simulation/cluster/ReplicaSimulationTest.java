@@ -1,0 +1,50 @@
+package io.skep.simulation.cluster;
+import java.util.ArrayList;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import io.skep.simulation.environment.ViolationRecorder;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.simulation.cluster.ReplicaSimulation.Bug;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class ReplicaSimulationTest {
+    private static final int SEEDS = Integer.getInteger("skep.replica.seeds", 60);
+
+    private final List<String> lines = new ArrayList<>();
+
+    private String run(int seed, Bug bug) {
+        ViolationRecorder verdict = new ViolationRecorder();
+        new ReplicaSimulation(verdict, lines::add, new Random(seed * 1_000_003L), bug).run();
+        return Objects.toString(verdict.first(), "");
+    }
+
+    @Test
+    void losesNoWriteAndReachesItsSituations() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            String violation = run(seed, Bug.NONE);
+            assertThat(violation)
+                    .as("seed %d, after\n%s", seed, String.join("\n", lines.subList(Math.max(0, lines.size() - 30), lines.size())))
+                    .isEmpty();
+        }
+        assertThat(List.of(
+                        "PROMOTING on a -> ALONE on b.*",
+                        "PROMOTING on (.) -> IN_SYNC on \\1.*",
+                        "IN_SYNC on b -> IN_SYNC on c.*",
+                        ".*manual",
+                        ".*outdated"))
+                .allMatch(situation -> lines.stream().anyMatch(line -> line.matches(situation)));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void noticesAMissingSafeguard(Bug bug) {
+        assertThat(IntStream.range(0, 1000).anyMatch(seed -> run(seed, bug).contains("lacks acknowledged writes")))
+                .isTrue();
+    }
+}

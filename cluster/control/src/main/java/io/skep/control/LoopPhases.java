@@ -1,5 +1,4 @@
 package io.skep.control;
-import io.skep.control.volume.ReplicaSupervisor;
 
 import io.skep.control.alias.AliasUpdater;
 import io.skep.control.allocator.Allocator;
@@ -36,6 +35,7 @@ import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.update.StackUpdateSupervisor;
 import io.skep.control.volume.BackupMountPinner;
+import io.skep.control.volume.ReplicaSupervisor;
 import io.skep.control.volume.StaleCopyReaper;
 import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumeEnforcer;

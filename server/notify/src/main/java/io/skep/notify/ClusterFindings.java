@@ -1,5 +1,4 @@
 package io.skep.notify;
-import io.skep.control.explain.ReplicaFindings;
 
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
@@ -13,6 +12,7 @@ import io.skep.control.explain.FollowFindings;
 import io.skep.control.explain.ImageUpdateFindings;
 import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.RecentDeployments;
+import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.explain.StatusFinding.Category;

@@ -1,16 +1,11 @@
 package io.skep.task;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Objects;
-import io.skep.engine.volume.ReplicaData;
-import io.skep.engine.copy.TreeSize;
-import com.google.common.io.Closer;
 
+import com.google.common.io.Closer;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.engine.copy.TreeMirror;
+import io.skep.engine.copy.TreeSize;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeCheckpoints;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
@@ -21,9 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Copies volumes to a staging directory, and makes the copies their {@linkplain VolumeCheckpoints checkpoints}. */
@@ -86,7 +85,10 @@ final class CheckpointTaker implements VolumeWorker {
                 for (Volume volume : each.getValue()) {
                     volumes.get()
                             .checkpoints()
-                            .add(volume, operation.getCheckpoint().getId(), each.getKey().resolve(volume.getName()));
+                            .add(
+                                    volume,
+                                    operation.getCheckpoint().getId(),
+                                    each.getKey().resolve(volume.getName()));
                 }
             }
         } catch (IOException e) {
@@ -102,9 +104,12 @@ final class CheckpointTaker implements VolumeWorker {
 
     /** Gives each volume an empty directory on its own file system. A replica first grows to hold the copy. */
     private void stage(List<Volume> missing, Map<Path, List<Volume>> byDirectory) throws IOException {
-        List<Volume> local = missing.stream().filter(volume -> !ReplicaData.includes(volume)).toList();
+        List<Volume> local =
+                missing.stream().filter(volume -> !ReplicaData.includes(volume)).toList();
         if (!local.isEmpty()) {
-            Path directory = volumes.get().staging().open(stagingId(operation), VolumePasses.roots(local).keySet());
+            Path directory = volumes.get()
+                    .staging()
+                    .open(stagingId(operation), VolumePasses.roots(local).keySet());
             // What an earlier daemon copied may not have reached the disk.
             AtomicFiles.deleteTree(directory);
             byDirectory.put(Files.createDirectory(directory), local);

@@ -1,26 +1,27 @@
 package io.skep.task;
-import io.skep.linux.AtomicFiles;
+
+import io.grpc.Status;
+import io.skep.agent.exec.ReplicaDevice;
+import io.skep.common.EngineException;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.replica.DrbdResource;
 import io.skep.engine.replica.DrbdStatus;
-import java.time.Duration;
-import io.skep.common.EngineException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
+import io.skep.engine.volume.ReplicaData;
+import io.skep.engine.volume.Volumes;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.KernelFile;
+import io.skep.wire.Peer;
+import io.skep.wire.ReplicaOrder;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import io.skep.linux.KernelFile;
-import java.util.List;
-import java.nio.file.Path;
-import io.skep.wire.Peer;
-import io.skep.engine.volume.ReplicaData;
-import io.skep.agent.exec.ReplicaDevice;
-import io.skep.wire.ReplicaOrder;
 import java.nio.charset.StandardCharsets;
-import io.grpc.Status;
-import io.skep.engine.container.VolumeUsers;
-import io.skep.engine.volume.Volumes;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 
 /** A replica on this host: a DRBD resource, and the engine's volume in its file system. */
 final class EngineReplica implements ReplicaDevice {

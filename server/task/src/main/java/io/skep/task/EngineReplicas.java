@@ -1,36 +1,36 @@
 package io.skep.task;
-import io.skep.linux.AtomicFiles;
-import java.util.concurrent.ConcurrentHashMap;
+
+import io.skep.agent.exec.VolumeOperator.Context;
+import io.skep.agent.exec.VolumeOperator.Execution;
+import io.skep.agent.volume.ReplicaController;
 import io.skep.engine.container.Containers;
 import io.skep.engine.replica.DrbdHost;
 import io.skep.engine.replica.DrbdResource;
 import io.skep.engine.replica.DrbdStatus;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.concurrent.locks.Lock;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import java.nio.file.Path;
-import java.util.concurrent.locks.ReentrantLock;
-import io.skep.agent.volume.ReplicaController;
 import io.skep.engine.volume.ReplicaData;
+import io.skep.engine.volume.Volumes;
+import io.skep.linux.AtomicFiles;
 import io.skep.wire.ReplicaOrder;
+import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaReport;
-import java.util.concurrent.Semaphore;
-import java.util.Set;
-import java.util.function.Supplier;
-import java.util.concurrent.TimeUnit;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
-import io.skep.engine.volume.Volumes;
-
-import io.skep.agent.exec.VolumeOperator.Context;
-import io.skep.agent.exec.VolumeOperator.Execution;
-import io.skep.wire.ReplicaOrder.Role;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the operations on this node's replicas, each on a platform thread of its own. They wait for no other kind of
@@ -109,8 +109,8 @@ final class EngineReplicas {
     /** Takes down the replicas that have no operation. Their files stay. */
     void takeAllDown() {
         forEachActive(resource -> {
-            ReentrantLock lock = locks.computeIfAbsent(
-                    String.valueOf(resource.directory().getFileName()), _ -> new ReentrantLock());
+            ReentrantLock lock =
+                    locks.computeIfAbsent(String.valueOf(resource.directory().getFileName()), _ -> new ReentrantLock());
             if (lock.tryLock(RETRY_PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
                     new EngineReplica(resource, "", ReplicaOrder.getDefaultInstance(), volumes.get(), containers.get())
@@ -144,7 +144,8 @@ final class EngineReplicas {
 
     private final class Run implements Execution {
         private final Context context;
-        private final Thread thread = Thread.ofPlatform().daemon().name("replica").unstarted(this::run);
+        private final Thread thread =
+                Thread.ofPlatform().daemon().name("replica").unstarted(this::run);
         private final Semaphore news = new Semaphore(0);
         private volatile VolumeOperation operation;
         private volatile boolean cancelled;
@@ -202,8 +203,8 @@ final class EngineReplicas {
         }
 
         private void control(EngineReplica replica) throws IOException, InterruptedException {
-            ReplicaController controller =
-                    new ReplicaController(replica, this::report, operation.getVolumes(0).getGeneration());
+            ReplicaController controller = new ReplicaController(
+                    replica, this::report, operation.getVolumes(0).getGeneration());
             long startNanos = System.nanoTime();
             while (!shuttingDown && !cancelled) {
                 news.drainPermits();

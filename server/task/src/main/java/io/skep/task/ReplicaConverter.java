@@ -1,27 +1,29 @@
 package io.skep.task;
-import io.skep.linux.AtomicFiles;
-import java.nio.file.DirectoryStream;
-import io.skep.linux.DiskSync;
+
+import io.skep.agent.exec.TaskFailure;
+import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.replica.DrbdResource;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.time.InstantSource;
-import java.util.concurrent.locks.Lock;
-import java.util.Map;
-import java.util.Objects;
-import java.nio.file.Path;
 import io.skep.engine.volume.ReplicaData;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.DiskSync;
 import io.skep.wire.ReplicaOrder;
 import io.skep.wire.ReplicaPair;
-import java.nio.file.StandardCopyOption;
-import io.skep.agent.exec.TaskFailure;
-import java.util.TreeMap;
-import io.skep.engine.copy.TreeMirror;
 import io.skep.wire.VolumeOperation;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
 
 /**
  * Copies a volume's directory into a new replica, or a replica into a directory. The whole directory is copied, with
- * the checkpoints and the state of shipped files. The source stays the volume until the leader has committed the result.
+ * the checkpoints and the state of shipped files. The source stays the volume until the leader has committed the
+ * result.
  */
 final class ReplicaConverter implements VolumeWorker {
     private final VolumeOperation operation;

@@ -1,6 +1,4 @@
 package io.skep.task;
-import java.nio.file.Files;
-import io.skep.engine.volume.ReplicaData;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.common.EngineException;
@@ -18,6 +16,7 @@ import io.skep.engine.record.Mount;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.NameLocks;
+import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.engine.volume.shipped.ShippedVersion;
@@ -26,6 +25,7 @@ import io.skep.engine.volume.shipped.ShippedVolume.Isolation;
 import io.skep.engine.volume.shipped.VersionView;
 import io.skep.wire.Task;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,5 +1,4 @@
 package io.skep.task;
-import io.skep.engine.volume.ReplicaData;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeClaims;
@@ -8,6 +7,7 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.PathExchange;

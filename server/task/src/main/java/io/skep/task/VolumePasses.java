@@ -26,7 +26,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Reads the volumes of a move, a checkpoint or a conversion: repeatedly while their tasks run, and once more after they have stopped.
+ * Reads the volumes of a move, a checkpoint or a conversion: repeatedly while their tasks run, and once more after they
+ * have stopped.
  */
 final class VolumePasses {
     /** Passes are repeated until one is this short or hardly shorter than the one before. */
@@ -67,7 +68,9 @@ final class VolumePasses {
 
     /** See {@link VolumeWorker#update}. */
     void update(VolumeOperation next) {
-        if (next.getSend().getLast() || next.getCheckpoint().getLast() || next.getReplica().getPair().getLast()) {
+        if (next.getSend().getLast()
+                || next.getCheckpoint().getLast()
+                || next.getReplica().getPair().getLast()) {
             tasksStopped.countDown();
         }
     }
@@ -121,7 +124,8 @@ final class VolumePasses {
             for (ContainerRecord container : users.get().running(claim.getName(), MountPoint::getWritable)) {
                 if (includingTasks || !VolumeUsers.isTask(container)) {
                     throw new IOException("container " + VolumeUsers.name(container) + " writes to volume "
-                            + claim.getName() + "; stop it, and start the " + (operation.hasSend() ? "move" : operation.hasReplica() ? "conversion" : "update")
+                            + claim.getName() + "; stop it, and start the "
+                            + (operation.hasSend() ? "move" : operation.hasReplica() ? "conversion" : "update")
                             + " again");
                 }
             }

@@ -1,5 +1,4 @@
 package io.skep.task;
-import io.skep.engine.volume.ReplicaData;
 
 import io.skep.backup.restic.Restic;
 import io.skep.common.ByteSizes;
@@ -7,6 +6,7 @@ import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;

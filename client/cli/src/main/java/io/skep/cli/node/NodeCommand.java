@@ -9,7 +9,8 @@ import picocli.CommandLine.Spec;
 /** {@code skep node}: the node operations that the docker CLI lacks. */
 @Command(
         name = "node",
-        description = "Rebalance tasks, preview drains and losses, and set how the cluster reacts to nodes that come and go.",
+        description =
+                "Rebalance tasks, preview drains and losses, and set how the cluster reacts to nodes that come and go.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep node rebalance --dry-run",
         mixinStandardHelpOptions = true)

@@ -1,19 +1,20 @@
 package io.skep.cli.node;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
-import io.skep.http.ApiRequest;
-import java.util.ArrayList;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
+
 import io.skep.cli.command.CommandContext;
-import picocli.CommandLine;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.command.FormatOption;
-import java.io.IOException;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import io.skep.cli.command.TextTable;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
 /** {@code skep node preview-loss}: shows what the loss of a node would do. */
 @Command(
@@ -57,7 +58,8 @@ final class NodePreviewLossCommand implements Callable<Integer> {
         String address = JsonFields.text(preview, "FloatingAddress");
         if (!loss.flag("KeepsQuorum")) {
             terminal.out()
-                    .println("  The cluster has no quorum: tasks keep running, but none is replaced. Run three managers.");
+                    .println(
+                            "  The cluster has no quorum: tasks keep running, but none is replaced. Run three managers.");
         }
         if (address.isEmpty()) {
             terminal.out().println("  Clients that use its address lose the cluster. Set a floating address.");

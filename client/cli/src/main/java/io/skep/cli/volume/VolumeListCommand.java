@@ -91,7 +91,9 @@ final class VolumeListCommand implements Callable<Integer> {
                 .forEach(services::add);
         return List.of(
                 JsonFields.text(volume, "Name"),
-                volume.text("Replication", "State").matches("|off|converting") ? JsonFields.text(volume, "Kind") : "replicated",
+                volume.text("Replication", "State").matches("|off|converting")
+                        ? JsonFields.text(volume, "Kind")
+                        : "replicated",
                 JsonFields.text(copy, "Node"),
                 JsonFields.text(copy, "Status"),
                 copy.has("Size") ? ByteSizes.format(copy.number("Size")) : NONE,

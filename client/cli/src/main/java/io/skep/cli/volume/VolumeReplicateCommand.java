@@ -1,27 +1,28 @@
 package io.skep.cli.volume;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
-import java.util.ArrayList;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Command;
+
 import io.skep.cli.command.CommandContext;
-import picocli.CommandLine;
 import io.skep.cli.engine.DaemonClient;
-import java.time.Duration;
-import java.util.HashSet;
-import java.io.IOException;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.http.PollLoop;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.skep.http.PollLoop;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code skep volume replicate}: converts pinned volumes to replicated ones or back, and shows the progress. */
 @Command(

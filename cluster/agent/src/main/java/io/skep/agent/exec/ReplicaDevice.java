@@ -1,4 +1,5 @@
 package io.skep.agent.exec;
+
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,20 +1,20 @@
 package io.skep.agent.volume;
-import java.time.Duration;
-import java.io.IOException;
-import java.time.Instant;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.skep.agent.exec.ReplicaDevice;
-import io.skep.wire.ReplicaOrder;
-import io.skep.wire.ReplicaPair;
-import io.skep.wire.ReplicaReport;
 
+import io.skep.agent.exec.ReplicaDevice;
 import io.skep.agent.exec.ReplicaDevice.Disk;
 import io.skep.agent.exec.ReplicaDevice.Link;
 import io.skep.agent.exec.ReplicaDevice.Peer;
 import io.skep.agent.exec.ReplicaDevice.Status;
+import io.skep.wire.ReplicaOrder;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.ReplicaReport;
 import io.skep.wire.ReplicaReport.Event;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings a replica into its role as primary or standby, one step at a time, and reports what it sees. It has no I/O and
@@ -182,16 +182,15 @@ public final class ReplicaController {
         } else {
             var _ = connect(status, peer, false);
             if (!usable && !connected && hasWaitedForPeer()) {
-                return unavailable("its replica is "
-                        + (status.disk() == Disk.OUTDATED ? "outdated" : "incomplete") + ", and the other is away");
+                return unavailable("its replica is " + (status.disk() == Disk.OUTDATED ? "outdated" : "incomplete")
+                        + ", and the other is away");
             }
         }
         return "";
     }
 
     private boolean hasWaitedForPeer() {
-        return pair.getState() != State.IN_SYNC
-                || (attachedAt != null && !now.isBefore(attachedAt.plus(PEER_WAIT)));
+        return pair.getState() != State.IN_SYNC || (attachedAt != null && !now.isBefore(attachedAt.plus(PEER_WAIT)));
     }
 
     private void becomePrimary(boolean force) throws IOException {

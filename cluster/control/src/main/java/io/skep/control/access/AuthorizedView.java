@@ -169,7 +169,9 @@ public final class AuthorizedView implements ClusterState.View {
             shown.getReplicationBuilder().getPairBuilder().clearSecret();
         }
         if (volume.getReplication().getRetiredCount() > 0) {
-            shown.getReplicationBuilder().getRetiredBuilderList().forEach(replica -> replica.getPairBuilder().clearSecret());
+            shown.getReplicationBuilder()
+                    .getRetiredBuilderList()
+                    .forEach(replica -> replica.getPairBuilder().clearSecret());
         }
         return shown.build();
     }

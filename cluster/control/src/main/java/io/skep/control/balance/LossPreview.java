@@ -1,25 +1,25 @@
 package io.skep.control.balance;
-import java.util.function.BinaryOperator;
+
+import io.skep.control.balance.DrainPreview.TaskOutcome;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.ReplicaStatus;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumePlacement;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
-import java.util.Comparator;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
-import org.jspecify.annotations.Nullable;
-import io.skep.control.volume.ReplicaStatus;
-import io.skep.control.volume.Replicas;
-import java.util.stream.Stream;
 import io.skep.wire.Task;
-import io.skep.control.model.TaskStates;
-import java.util.TreeMap;
-import io.skep.control.volume.VolumePlacement;
 import io.skep.wire.VolumeRecord;
-import io.skep.control.volume.VolumeRecords;
-
-import io.skep.control.balance.DrainPreview.TaskOutcome;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the sudden loss of one node would do. Backs {@code skep node preview-loss}.
@@ -44,15 +44,16 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
                 .filter(each -> each.getRole() == NodeRole.MANAGER)
                 .toList();
         long left = managers.stream()
-                .filter(each -> !each.getId().equals(node.getId())
-                        && each.getStatus().getState() == NodeStatus.State.READY)
+                .filter(each ->
+                        !each.getId().equals(node.getId()) && each.getStatus().getState() == NodeStatus.State.READY)
                 .count();
         boolean quorum = left > managers.size() / 2;
         Map<String, ServiceOutcome> worst = new TreeMap<>();
         // A drain places the tasks as a loss does, with the resources that the earlier ones have taken.
         for (TaskOutcome drained : DrainPreviewer.preview(state, node, now).tasks()) {
             ServiceOutcome outcome = outcome(state, drained, quorum);
-            worst.merge(outcome.service(), outcome, BinaryOperator.minBy(Comparator.comparing(ServiceOutcome::outcome)));
+            worst.merge(
+                    outcome.service(), outcome, BinaryOperator.minBy(Comparator.comparing(ServiceOutcome::outcome)));
         }
         return new LossPreview(
                 quorum,
@@ -65,14 +66,18 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
         Task task = drained.task();
         String service = task.getServiceAnnotations().getName();
         long others = state.tasksOfService(task.getServiceId()).stream()
-                .filter(other -> TaskStates.isServing(other) && !other.getNodeId().equals(task.getNodeId()))
+                .filter(other ->
+                        TaskStates.isServing(other) && !other.getNodeId().equals(task.getNodeId()))
                 .count();
         List<VolumeRecord> volumes = VolumePlacement.of(state, task).volumes().stream()
                 .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED)
                 .toList();
         if (others > 0 && volumes.isEmpty()) {
             return new ServiceOutcome(
-                    service, Outcome.STAYS_UP, others + (others == 1 ? " task runs" : " tasks run") + " on other nodes", "");
+                    service,
+                    Outcome.STAYS_UP,
+                    others + (others == 1 ? " task runs" : " tasks run") + " on other nodes",
+                    "");
         }
         for (VolumeRecord volume : volumes) {
             ServiceOutcome waiting = waitsFor(state, service, volume);
@@ -83,7 +88,8 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
         if (!quorum) {
             return new ServiceOutcome(service, Outcome.WAITS, "the cluster would have no quorum", "run three managers");
         } else if (!volumes.isEmpty()) {
-            String standby = VolumeRecords.nodeName(state, Replicas.pair(volumes.getFirst()).getStandbyId());
+            String standby = VolumeRecords.nodeName(
+                    state, Replicas.pair(volumes.getFirst()).getStandbyId());
             return new ServiceOutcome(service, Outcome.RETURNS, "on " + standby + ", with its data", "");
         } else if (drained.targetId().isEmpty()) {
             return new ServiceOutcome(service, Outcome.WAITS, drained.reason(), "");
@@ -113,7 +119,8 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
                             ? "skep volume replicate " + volume.getName()
                             : "keep the data in a replicated volume");
         } else if (!Replicas.isInSync(volume)) {
-            return new ServiceOutcome(service, Outcome.WAITS, subject + ": " + ReplicaStatus.describe(state, volume), "");
+            return new ServiceOutcome(
+                    service, Outcome.WAITS, subject + ": " + ReplicaStatus.describe(state, volume), "");
         }
         String obstacle = Replicas.pair(volume).getObstacle();
         return obstacle.isEmpty() ? null : new ServiceOutcome(service, Outcome.WAITS, subject + ": " + obstacle, "");

@@ -1,6 +1,4 @@
 package io.skep.control.command;
-import io.skep.control.volume.ReplicaCommands;
-import io.skep.control.volume.Replicas;
 
 import io.skep.control.data.DataCommands;
 import io.skep.control.model.CommandException;
@@ -9,6 +7,8 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.ReplicaCommands;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeAdoption;
 import io.skep.control.volume.VolumeRecords;

@@ -1,20 +1,20 @@
 package io.skep.control.explain;
-import java.util.ArrayList;
-import io.skep.store.ClusterState;
-import java.util.List;
-import io.skep.wire.ReplicaPair;
-import io.skep.control.volume.ReplicaStatus;
-import io.skep.control.volume.Replicas;
-import io.skep.wire.RetiredReplica;
-import io.skep.common.ShellWords;
-import io.skep.wire.VolumeRecord;
-import io.skep.control.volume.VolumeRecords;
-import io.skep.wire.VolumeReplication;
 
+import io.skep.common.ShellWords;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.StatusFinding.Category;
 import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.control.volume.ReplicaStatus;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.ReplicaPair;
+import io.skep.wire.RetiredReplica;
+import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReplication;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Finds the replicated volumes that would not survive the loss of their node. */
 public final class ReplicaFindings {
@@ -41,7 +41,8 @@ public final class ReplicaFindings {
             findings.add(finding(
                     Severity.WARNING,
                     volume,
-                    (replication.getWanted() ? "is not replicated: " : "is still replicated: ") + replication.getError(),
+                    (replication.getWanted() ? "is not replicated: " : "is still replicated: ")
+                            + replication.getError(),
                     new Hint(
                             "fix that, and try again; the cluster does so every ten minutes",
                             "skep volume replicate " + (replication.getWanted() ? "" : "--undo ") + name)));

@@ -1,5 +1,4 @@
 package io.skep.control.update;
-import io.skep.control.volume.Replicas;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.DependencyCheck;
@@ -9,6 +8,7 @@ import io.skep.control.model.HealthChecks;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeRenames;

@@ -1,5 +1,4 @@
 package io.skep.control.update;
-import io.skep.control.volume.Replicas;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.isolation.IsolationCheck;
@@ -15,6 +14,7 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.SpecVersions;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeRenames;

@@ -1,20 +1,20 @@
 package io.skep.control.volume;
-import io.skep.store.ClusterState;
-import java.util.stream.Collectors;
-import io.skep.store.view.DisplayFormat;
-import java.time.Instant;
-import io.skep.store.Kind;
-import java.util.List;
-import io.skep.wire.Node;
-import io.skep.control.notification.NotificationOutbox;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.skep.wire.ReplicaPair;
-import io.skep.control.model.StackUpdates;
-import io.skep.store.Transaction;
-import io.skep.wire.VolumeRecord;
 
+import io.skep.control.model.StackUpdates;
+import io.skep.control.notification.NotificationOutbox;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the standby of a group of volumes their primary, when that is lost.
@@ -41,7 +41,9 @@ final class Failover {
         }
         for (VolumeRecord volume : group.volumes()) {
             ReplicaPair pair = Replicas.pair(volume);
-            if (standby == null || !Replicas.isInSync(volume) || !pair.getStandbyId().equals(standbyId)) {
+            if (standby == null
+                    || !Replicas.isInSync(volume)
+                    || !pair.getStandbyId().equals(standbyId)) {
                 return "volume " + volume.getName() + " has no standby that is in sync";
             } else if (pair.getManual() && !pair.getPrimaryOutdated()) {
                 return "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the primary may write"
@@ -109,9 +111,11 @@ final class Failover {
         NotificationOutbox.announce(
                 transaction,
                 now,
-                (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary + " to "
+                (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary
+                        + " to "
                         + VolumeRecords.nodeName(state, Replicas.pair(first).getStandbyId()),
                 List.of("node " + primary + " " + cause, "no acknowledged write is lost"),
-                "there is one current copy until " + primary + " returns or is replaced as the standby\nskep volume ls");
+                "there is one current copy until " + primary
+                        + " returns or is replaced as the standby\nskep volume ls");
     }
 }

@@ -1,11 +1,11 @@
 package io.skep.control.volume;
-import io.skep.wire.ReplicaPair;
 
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeMove;
@@ -134,12 +134,17 @@ final class Move {
         ClusterState state = transaction.state();
         write(completed(), volume -> Replicas.swapped(state, released(volume), ReplicaPair.State.IN_SYNC, now));
         for (VolumeRecord after : records(transaction.state(), move)) {
-            UpdateOperations.follow(transaction, Objects.requireNonNull(state.volumes().get(after.getName())), after);
+            UpdateOperations.follow(
+                    transaction, Objects.requireNonNull(state.volumes().get(after.getName())), after);
         }
     }
 
     private VolumeMove.Builder completed() {
-        return enter(Phase.COMPLETED).clearError().clearDraining().clearTasksStay().clearFailedTargetIds();
+        return enter(Phase.COMPLETED)
+                .clearError()
+                .clearDraining()
+                .clearTasksStay()
+                .clearFailedTargetIds();
     }
 
     private void complete() {
@@ -152,7 +157,7 @@ final class Move {
         }
         Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
         write(
-completed(),
+                completed(),
                 volume -> StaleCopyReaper.withExpiry(
                         VolumeRecords.withOwner(state, released(volume), target, now), move.getSourceId(), expiry));
     }

@@ -17,14 +17,17 @@ public final class MoveStatus {
         return switch (move.getPhase()) {
             case WAITING ->
                 move.getError().isEmpty()
-                        ? move.getSwitchover() ? Switchover.awaited(state, move) : "waiting for other moves of " + source + " or " + target
+                        ? move.getSwitchover()
+                                ? Switchover.awaited(state, move)
+                                : "waiting for other moves of " + source + " or " + target
                         : "waiting to continue: " + move.getError();
             case COPYING ->
                 move.getCaughtUp()
                         ? "copied; waiting for a backup or restore of the volume to end"
                         : "copying" + progress(move.getProgress());
             case STOPPING -> "stopping the tasks on " + source;
-            case FINAL_COPY -> move.getSwitchover() ? "switching the roles of the replicas" : "copying the last changes and verifying";
+            case FINAL_COPY ->
+                move.getSwitchover() ? "switching the roles of the replicas" : "copying the last changes and verifying";
             case COMPLETED -> "moved to " + target;
             case FAILED -> "failed: " + move.getError();
             case CANCELLED -> "cancelled";

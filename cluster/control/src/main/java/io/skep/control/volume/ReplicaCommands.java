@@ -1,20 +1,20 @@
 package io.skep.control.volume;
-import io.skep.store.ClusterState;
-import io.skep.control.model.CommandException;
-import io.skep.store.view.DisplayFormat;
-import java.time.Instant;
-import io.skep.store.Kind;
-import io.skep.wire.Node;
-import java.util.function.Predicate;
-import io.skep.wire.ReplicaPair;
-import io.skep.wire.RetiredReplica;
-import io.skep.common.ShellWords;
-import io.skep.store.Transaction;
-import io.skep.wire.VolumeRecord;
 
+import io.skep.common.ShellWords;
+import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.RetiredReplica;
 import io.skep.wire.RetiredReplica.Action;
+import io.skep.wire.VolumeRecord;
+import java.time.Instant;
+import java.util.function.Predicate;
 
 /** The commands that turn replication on and off, and that adopt and delete replicas. */
 public final class ReplicaCommands {
@@ -25,8 +25,8 @@ public final class ReplicaCommands {
         if (wanted && volume.getKind() == VolumeRecord.Kind.SHARED) {
             throw refusal("cannot replicate volume " + volume.getName() + ": it is on the cluster file system");
         } else if (wanted && !volume.getHostPath().isEmpty()) {
-            throw refusal("cannot replicate volume " + volume.getName() + ": it is the host path " + volume.getHostPath()
-                    + "; copy it into a volume with \"skep volume import\"");
+            throw refusal("cannot replicate volume " + volume.getName() + ": it is the host path "
+                    + volume.getHostPath() + "; copy it into a volume with \"skep volume import\"");
         }
         VolumeRecord.Builder next = volume.toBuilder();
         next.getReplicationBuilder().setWanted(wanted).clearError().clearFailedAt();
@@ -54,11 +54,11 @@ public final class ReplicaCommands {
                 .filter(replica -> replica.getNodeId().equals(node.getId()))
                 .toList()
                 .getLast();
-        VolumeRecord.Builder next = VolumeRecords.withoutCopy(Replicas.withoutRetired(released, chosen::equals), node.getId())
-                .toBuilder()
-                .setNodeId(node.getId())
-                .setNodeName(DisplayFormat.name(node))
-                .setData(VolumeRecord.Data.ADOPTED);
+        VolumeRecord.Builder next =
+                VolumeRecords.withoutCopy(Replicas.withoutRetired(released, chosen::equals), node.getId()).toBuilder()
+                        .setNodeId(node.getId())
+                        .setNodeName(DisplayFormat.name(node))
+                        .setData(VolumeRecord.Data.ADOPTED);
         next.getReplicationBuilder()
                 .setPair(chosen.getPair().toBuilder()
                         .setState(State.ALONE)
@@ -91,7 +91,10 @@ public final class ReplicaCommands {
     public static void removeKept(Transaction transaction, VolumeRecord volume, String nodeId) {
         transaction.put(
                 Kind.VOLUME,
-                deleting(volume, replica -> replica.getAction() == Action.KEEP && replica.getNodeId().equals(nodeId))
+                deleting(
+                                volume,
+                                replica -> replica.getAction() == Action.KEEP
+                                        && replica.getNodeId().equals(nodeId))
                         .build());
     }
 

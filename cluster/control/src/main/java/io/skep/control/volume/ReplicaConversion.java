@@ -1,24 +1,24 @@
 package io.skep.control.volume;
-import java.util.BitSet;
-import io.skep.store.ClusterState;
-import java.time.Duration;
-import java.util.HexFormat;
-import io.skep.control.model.IdSource;
-import java.time.Instant;
-import io.skep.store.Kind;
-import java.util.List;
-import io.skep.wire.Node;
-import io.skep.control.model.ProtoTimes;
-import io.skep.wire.ReplicaPair;
+
 import io.skep.common.ReplicaPorts;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair;
+import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.RetiredReplica.Action;
 import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
 import io.skep.wire.VolumeReport;
-
-import io.skep.wire.ReplicaPair.State;
-import io.skep.wire.RetiredReplica.Action;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.BitSet;
+import java.util.HexFormat;
+import java.util.List;
 
 /**
  * Converts a pinned volume into a replicated one, and back. The owner copies the data while the tasks run, and the rest
@@ -62,7 +62,8 @@ final class ReplicaConversion {
         } else if (!volume.getHostPath().isEmpty()) {
             return failed(volume, "it is a path on the host; import it into a volume first", now);
         } else if (number == ReplicaPorts.COUNT) {
-            return failed(volume, "the cluster has " + ReplicaPorts.COUNT + " replicated volumes, which is the limit", now);
+            return failed(
+                    volume, "the cluster has " + ReplicaPorts.COUNT + " replicated volumes, which is the limit", now);
         }
         boolean fresh = volume.getNodeId().isEmpty();
         return Replicas.with(
@@ -173,7 +174,11 @@ final class ReplicaConversion {
 
     private static VolumeRecord alone(VolumeRecord volume, Instant now) {
         VolumeRecord.Builder next = Replicas.enter(volume, State.ALONE, now).toBuilder();
-        next.getReplicationBuilder().getPairBuilder().clearCaughtUp().clearLast().clearFresh();
+        next.getReplicationBuilder()
+                .getPairBuilder()
+                .clearCaughtUp()
+                .clearLast()
+                .clearFresh();
         return (volume.getHold().getHolder().equals(Replicas.pair(volume).getId()) ? next.clearHold() : next).build();
     }
 

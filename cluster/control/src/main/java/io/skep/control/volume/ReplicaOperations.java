@@ -1,25 +1,25 @@
 package io.skep.control.volume;
+
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import java.util.Comparator;
-import java.time.Instant;
 import io.skep.store.Kind;
-import java.util.List;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import io.skep.store.Transaction;
 import io.skep.wire.ReplicaOrder;
+import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
+import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.ReplicaReport;
 import io.skep.wire.RetiredReplica;
+import io.skep.wire.RetiredReplica.Action;
 import io.skep.wire.Task;
-import io.skep.control.model.TaskStates;
-import io.skep.store.Transaction;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
-
-import io.skep.wire.ReplicaOrder.Role;
-import io.skep.wire.ReplicaPair.State;
-import io.skep.wire.RetiredReplica.Action;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Derives the nodes' operations from the replication of a volume, and applies their reports. */
 final class ReplicaOperations {
@@ -191,7 +191,9 @@ final class ReplicaOperations {
     /** A primary without a disk writes to its standby, which therefore is current whatever the record said. */
     private static @Nullable VolumeRecord outdatePrimary(VolumeRecord volume, ReplicaReport seen, Instant now) {
         ReplicaPair pair = Replicas.pair(volume);
-        if (seen.getEpoch() != pair.getEpoch() || pair.getStandbyId().isEmpty() || pair.getState() == State.RECOVERING) {
+        if (seen.getEpoch() != pair.getEpoch()
+                || pair.getStandbyId().isEmpty()
+                || pair.getState() == State.RECOVERING) {
             return null;
         }
         return Replicas.with(Replicas.enter(volume, State.IN_SYNC, now), next -> next.setPrimaryOutdated(true));

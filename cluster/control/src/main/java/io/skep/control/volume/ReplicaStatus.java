@@ -1,18 +1,18 @@
 package io.skep.control.volume;
-import java.util.ArrayList;
-import java.time.temporal.ChronoUnit;
-import io.skep.store.ClusterState;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import io.skep.control.model.ProtoTimes;
-import io.skep.wire.ReplicaPair;
+
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.VolumeObstacle.Choice;
+import io.skep.store.ClusterState;
+import io.skep.wire.ReplicaPair;
+import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
-
-import io.skep.control.volume.VolumeObstacle.Choice;
-import io.skep.wire.ReplicaPair.State;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Describes the replication of a volume for owners. */
 public final class ReplicaStatus {

@@ -1,29 +1,29 @@
 package io.skep.control.volume;
+
+import io.skep.common.label.SkepLabel;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import java.time.Duration;
 import io.skep.store.Event;
 import io.skep.store.FeatureLevel;
-import java.util.HashSet;
-import io.skep.control.model.IdSource;
-import java.time.Instant;
 import io.skep.store.Kind;
-import java.util.List;
-import io.skep.control.model.Loop;
-import io.skep.wire.Node;
-import io.skep.control.model.Nodes;
-import org.jspecify.annotations.Nullable;
-import io.skep.control.model.ProtoTimes;
-import io.skep.wire.ReplicaPair;
-import java.util.Set;
-import io.skep.common.label.SkepLabel;
-import java.util.stream.Stream;
-import io.skep.wire.Task;
-import io.skep.control.model.TaskStates;
 import io.skep.store.Transaction;
-import java.util.TreeSet;
+import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair;
+import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
-
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides about replicated volumes: converts them, chooses their standbys, and fails them over. It precedes scheduling,
@@ -115,12 +115,14 @@ public final class ReplicaSupervisor implements Loop {
 
     private void followWish(Transaction transaction, Instant now, VolumeRecord before) {
         ClusterState state = transaction.state();
-        VolumeRecord.Builder next = Replicas.withoutRetired(
-                        before, replica -> state.nodes().get(replica.getNodeId()) == null)
-                .toBuilder();
+        VolumeRecord.Builder next =
+                Replicas.withoutRetired(before, replica -> state.nodes().get(replica.getNodeId()) == null).toBuilder();
         VolumeReplication.Builder replication = next.getReplicationBuilder();
         if (isLabelled(before) != replication.getLabelled()) {
-            replication.setLabelled(isLabelled(before)).setWanted(isLabelled(before)).clearFailedAt();
+            replication
+                    .setLabelled(isLabelled(before))
+                    .setWanted(isLabelled(before))
+                    .clearFailedAt();
         }
         if (replication.getWanted() || !before.getNodeId().isEmpty()) {
             replication.clearRemoving();

@@ -1,26 +1,26 @@
 package io.skep.control.volume;
-import io.skep.store.ClusterState;
-import java.util.function.Consumer;
-import java.time.Duration;
-import io.skep.store.FeatureLevel;
-import java.time.Instant;
-import io.skep.store.Kind;
-import java.util.List;
-import io.skep.wire.Node;
-import io.skep.control.model.NodeCapabilities;
-import io.skep.wire.NodeStatus;
-import io.skep.control.model.Nodes;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
-import io.skep.control.model.ProtoTimes;
-import io.skep.wire.ReplicaPair;
-import io.skep.wire.RetiredReplica;
-import io.skep.common.label.SkepLabel;
-import io.skep.store.Transaction;
-import io.skep.wire.VolumeRecord;
 
+import io.skep.common.label.SkepLabel;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.RetiredReplica;
 import io.skep.wire.RetiredReplica.Action;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Queries and changes the replication of a volume. docs/internals/replication.md explains the states. */
 public final class Replicas {
@@ -152,7 +152,11 @@ public final class Replicas {
             return volume;
         }
         VolumeRecord.Builder next =
-                retired(retired(volume, volume.getNodeId(), primary), pair(volume).getStandbyId(), standby).toBuilder();
+                retired(
+                        retired(volume, volume.getNodeId(), primary),
+                        pair(volume).getStandbyId(),
+                        standby)
+                        .toBuilder();
         next.getReplicationBuilder().clearPair();
         return (volume.getHold().getHolder().equals(pair(volume).getId()) ? next.clearHold() : next).build();
     }
@@ -220,7 +224,8 @@ public final class Replicas {
         return (isReplicated(volume)
                         && (volume.getNodeId().equals(nodeId)
                                 || pair(volume).getStandbyId().equals(nodeId)))
-                || kept(replaced(volume, Action.KEEP)).stream().anyMatch(replica -> replica.getNodeId().equals(nodeId));
+                || kept(replaced(volume, Action.KEEP)).stream()
+                        .anyMatch(replica -> replica.getNodeId().equals(nodeId));
     }
 
     /**
@@ -228,7 +233,8 @@ public final class Replicas {
      * volume since, so nothing is deleted, and no replica counts as current.
      */
     static VolumeRecord restored(VolumeRecord volume, Duration lost) {
-        VolumeRecord.Builder next = (isReplicated(volume) ? volume : withoutPair(volume, Action.KEEP, Action.KEEP)).toBuilder();
+        VolumeRecord.Builder next =
+                (isReplicated(volume) ? volume : withoutPair(volume, Action.KEEP, Action.KEEP)).toBuilder();
         next.getReplicationBuilder().getRetiredBuilderList().forEach(replica -> replica.setAction(Action.KEEP));
         if (isReplicated(volume)) {
             next.setGeneration(RestoredVolumes.nextGeneration(volume) + lost.toSeconds());

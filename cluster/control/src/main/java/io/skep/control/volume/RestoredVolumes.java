@@ -44,7 +44,8 @@ public final class RestoredVolumes {
                     .clearUsed();
         }
         return Replicas.hasReplicas(volume)
-                ? Replicas.restored(Replicas.isReplicated(volume) ? idle.clearRestored().build() : idle.build(), lost)
+                ? Replicas.restored(
+                        Replicas.isReplicated(volume) ? idle.clearRestored().build() : idle.build(), lost)
                 : idle.build();
     }
 

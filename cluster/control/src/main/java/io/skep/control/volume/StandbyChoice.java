@@ -1,27 +1,27 @@
 package io.skep.control.volume;
+
+import io.skep.common.ShellWords;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import java.util.Comparator;
 import io.skep.store.view.DisplayFormat;
-import java.time.Duration;
-import java.util.EnumSet;
-import java.time.Instant;
-import java.util.List;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
-import io.skep.control.model.Nodes;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.function.Predicate;
-import io.skep.control.model.ProtoTimes;
 import io.skep.wire.ReplicaPair;
-import io.skep.common.ShellWords;
-import java.util.stream.Stream;
-import io.skep.wire.VolumeRecord;
-
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.RetiredReplica.Action;
+import io.skep.wire.VolumeRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Gives the replicated volumes of a group one standby that can run their tasks, and replaces one that stays away. */
 final class StandbyChoice {
@@ -108,7 +108,8 @@ final class StandbyChoice {
                 .min(Comparator.comparing((VolumeRecord volume) -> !Replicas.isInSync(volume))
                         .thenComparing(volume -> -Replicas.pair(volume).getSizeBytes()))
                 .orElse(null);
-        Node present = best == null ? null : state.nodes().get(Replicas.pair(best).getStandbyId());
+        Node present =
+                best == null ? null : state.nodes().get(Replicas.pair(best).getStandbyId());
         if (best != null && present != null && !isOverdue(best) && hasRoomFor(volumes, present)) {
             return present;
         }
@@ -124,8 +125,8 @@ final class StandbyChoice {
         ReplicaPair pair = Replicas.pair(volume);
         return pair.hasStandbyUnfitSince()
                 && (!hasCopy(volume)
-                        || isDue.test(ProtoTimes.instant(pair.getStandbyUnfitSince())
-                                .plus(ABSENCE_MAX)));
+                        || isDue.test(
+                                ProtoTimes.instant(pair.getStandbyUnfitSince()).plus(ABSENCE_MAX)));
     }
 
     private static boolean hasRoomFor(List<VolumeRecord> volumes, Node node) {
@@ -156,7 +157,9 @@ final class StandbyChoice {
     static @Nullable String occupied(VolumeRecord volume, Node node) {
         return volume.getReplication().getRetiredList().stream()
                 .filter(replica -> replica.getNodeId().equals(node.getId())
-                        && replica.getPair().getId().equals(Replicas.pair(volume).getId()))
+                        && replica.getPair()
+                                .getId()
+                                .equals(Replicas.pair(volume).getId()))
                 .map(replica -> replica.getAction() == Action.KEEP
                         ? "it keeps an earlier replica; delete that with \"skep volume rm " + volume.getName()
                                 + " --node " + ShellWords.quote(DisplayFormat.name(node)) + "\""

@@ -1,17 +1,17 @@
 package io.skep.control.volume;
+
 import io.skep.store.ClusterState;
+import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.VolumeMove;
+import io.skep.wire.VolumeMove.Phase;
+import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.List;
-import io.skep.wire.Node;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import io.skep.store.Transaction;
-import io.skep.wire.VolumeMove;
-import io.skep.wire.VolumeRecord;
-
-import io.skep.wire.ReplicaPair.State;
-import io.skep.wire.VolumeMove.Phase;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The move of replicated volumes. It waits until the target is their standby and in sync, stops the tasks, and
@@ -32,17 +32,24 @@ final class Switchover {
         Node target = Objects.requireNonNull(cluster.nodes().get(state.getTargetId()));
         boolean inSync = volumes.stream()
                 .map(Replicas::pair)
-                .allMatch(pair -> pair.getState() == State.IN_SYNC
-                        && pair.getStandbyId().equals(target.getId()));
+                .allMatch(pair ->
+                        pair.getState() == State.IN_SYNC && pair.getStandbyId().equals(target.getId()));
         if (state.getPhase() == Phase.WAITING) {
             VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
-            String rejection = Replicas.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
+            String rejection =
+                    Replicas.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
             if (group.volumes().size() != volumes.size()) {
                 move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");
             } else if (rejection != null) {
                 move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + ": " + rejection);
             } else if (inSync && volumes.stream().noneMatch(each -> each.hasHold() || VolumeRecords.isReserved(each))) {
-                new Move(transaction, now, state.toBuilder().setAttempt(state.getAttempt() + 1).build()).hold();
+                new Move(
+                                transaction,
+                                now,
+                                state.toBuilder()
+                                        .setAttempt(state.getAttempt() + 1)
+                                        .build())
+                        .hold();
             }
         } else if (!inSync) {
             move.retry("the replicas are no longer in sync");
@@ -54,7 +61,8 @@ final class Switchover {
         }
     }
 
-    private static @Nullable String rejection(ClusterState state, VolumeGroup group, Node target, MoveTargetCheck check) {
+    private static @Nullable String rejection(
+            ClusterState state, VolumeGroup group, Node target, MoveTargetCheck check) {
         return group.volumes().stream()
                 .map(Replicas::pair)
                 .filter(pair -> pair.getRejectedIdsList().contains(target.getId()))

@@ -1,5 +1,4 @@
 package io.skep.control.volume;
-import io.skep.wire.VolumeRecord;
 
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -12,6 +11,7 @@ import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import java.time.Instant;
 import java.util.List;

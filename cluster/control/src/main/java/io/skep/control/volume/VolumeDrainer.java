@@ -157,7 +157,10 @@ public final class VolumeDrainer implements Loop {
         }
     }
 
-    /** Returns a node that can take a group, or null: its standby, or the one with the fewest tasks and incoming volumes. */
+    /**
+     * Returns a node that can take a group, or null: its standby, or the one with the fewest tasks and incoming
+     * volumes.
+     */
     private @Nullable Node bestTarget(
             ClusterState state, VolumeGroup group, List<String> excluded, Map<String, Integer> incoming) {
         record Candidate(Node node, long load) {}
@@ -170,7 +173,8 @@ public final class VolumeDrainer implements Loop {
                                 + state.tasksOfNode(node.getId()).stream()
                                         .filter(TaskStates::isDesired)
                                         .count()))
-                .sorted(Comparator.comparing((Candidate candidate) -> !candidate.node().getId().equals(standbyId))
+                .sorted(Comparator.comparing((Candidate candidate) ->
+                                !candidate.node().getId().equals(standbyId))
                         .thenComparingLong(Candidate::load)
                         .thenComparing(candidate -> candidate.node().getId()))
                 .map(Candidate::node)

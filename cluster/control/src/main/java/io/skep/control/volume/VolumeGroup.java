@@ -1,5 +1,4 @@
 package io.skep.control.volume;
-import java.util.Objects;
 
 import io.skep.common.ShellWords;
 import io.skep.control.model.NetworkGroups;
@@ -28,6 +27,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

@@ -196,7 +196,8 @@ public final class VolumeJobs {
                 .setId(volume.getJob().getId())
                 .setNodeId(volume.getJob().getNodeId())
                 .addVolumes(VolumeRecords.newClaim(volume, List.of()).toBuilder()
-                        .setReplicaId(isInReplica(volume) ? Replicas.pair(volume).getId() : ""))
+                        .setReplicaId(
+                                isInReplica(volume) ? Replicas.pair(volume).getId() : ""))
                 .setJob(VolumeJobOrder.newBuilder()
                         .setJob(volume.getJob())
                         .setRepository(settings.getRepository())

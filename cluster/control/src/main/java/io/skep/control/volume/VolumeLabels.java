@@ -1,7 +1,4 @@
 package io.skep.control.volume;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
@@ -11,6 +8,9 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Validates the label {@link SkepLabel#VOLUME} and the {@link MountLabels} in a service spec. */
 public final class VolumeLabels {

@@ -233,7 +233,8 @@ public final class VolumeRecords {
         if (Replicas.isConverting(volume) && !volume.getNodeId().isEmpty()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
-                    "volume " + volume.getName() + " is being converted; try again when \"skep volume replicate\" is done");
+                    "volume " + volume.getName()
+                            + " is being converted; try again when \"skep volume replicate\" is done");
         }
         if (volume.hasHold()) {
             throw new CommandException(

@@ -12,8 +12,8 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * Copies trees within one host, in passes like a {@link TreeSender}. It hashes nothing, and uses reflinks where
- * the file system has them. For use by one platform thread; interrupting that cancels the copy.
+ * Copies trees within one host, in passes like a {@link TreeSender}. It hashes nothing, and uses reflinks where the
+ * file system has them. For use by one platform thread; interrupting that cancels the copy.
  */
 public final class TreeMirror implements Closeable {
     private final SortedMap<String, Path> roots;

@@ -1,15 +1,16 @@
 package io.skep.engine.replica;
-import java.util.ArrayList;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
+
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The DRBD module of this host, and the handler that the kernel calls.
@@ -23,8 +24,8 @@ public final class DrbdHost {
     private static final int HANDLER_LENGTH_MAX = 79;
 
     /**
-     * Exit code 4 tells DRBD that the peer is outdated. A replica that has had an I/O error would call itself consistent
-     * after a reboot, so it is marked, unless it is a primary whose peer is no better.
+     * Exit code 4 tells DRBD that the peer is outdated. A replica that has had an I/O error would call itself
+     * consistent after a reboot, so it is marked, unless it is a primary whose peer is no better.
      */
     private static final String HANDLER = """
             #!/bin/sh
@@ -72,7 +73,8 @@ public final class DrbdHost {
                 for (Path link : links) {
                     resources.add(resource(
                             String.valueOf(Files.readSymbolicLink(link).getFileName()),
-                            Integer.parseInt(String.valueOf(link.getFileName()).substring(DrbdResource.MINOR.length()))));
+                            Integer.parseInt(
+                                    String.valueOf(link.getFileName()).substring(DrbdResource.MINOR.length()))));
                 }
             }
         }
@@ -81,7 +83,9 @@ public final class DrbdHost {
 
     @Nullable
     DrbdStatus status(int minor) throws IOException {
-        return Files.exists(STATUS) ? DrbdStatus.parse(Files.readString(STATUS, StandardCharsets.ISO_8859_1), minor) : null;
+        return Files.exists(STATUS)
+                ? DrbdStatus.parse(Files.readString(STATUS, StandardCharsets.ISO_8859_1), minor)
+                : null;
     }
 
     /** Loads the module, and installs the handler. */
@@ -101,7 +105,8 @@ public final class DrbdHost {
         Path handler = directory.toRealPath().resolve("handler");
         if (!status.startsWith("version: 8.4")) {
             throw new IOException("the host has another DRBD than the kernel's own version 8.4; remove that module");
-        } else if (status.contains(" cs:") && !Files.readString(HANDLER_SETTING).strip().equals(handler.toString())) {
+        } else if (status.contains(" cs:")
+                && !Files.readString(HANDLER_SETTING).strip().equals(handler.toString())) {
             throw new IOException("another program uses DRBD on this host, and DRBD has only one handler");
         } else if (handler.toString().length() > HANDLER_LENGTH_MAX) {
             throw new IOException("DRBD cannot run " + handler + ", whose path is too long; use a shorter data-root");

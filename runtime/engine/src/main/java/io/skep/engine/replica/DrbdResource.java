@@ -1,17 +1,18 @@
 package io.skep.engine.replica;
-import java.util.ArrayList;
+
+import io.skep.common.ReplicaPorts;
+import io.skep.engine.file.HostMounts;
+import io.skep.engine.volume.ReplicaData;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
-import java.time.Duration;
-import java.nio.file.Files;
-import io.skep.engine.file.HostMounts;
-import java.io.IOException;
 import io.skep.linux.KernelFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import io.skep.engine.volume.ReplicaData;
-import io.skep.common.ReplicaPorts;
 
 /**
  * One DRBD resource on two files, data and metadata, with an ext4 file system. Its state is in the kernel and in files,
@@ -227,7 +228,13 @@ public final class DrbdResource {
         if (awaitPending(Duration.ZERO) && !isMounted()) {
             Files.createDirectories(mountPoint());
             pending = Programs.start(
-                    "mount", "-t", "ext4", "-o", "noinit_itable", "/dev/drbd" + minor, mountPoint().toString());
+                    "mount",
+                    "-t",
+                    "ext4",
+                    "-o",
+                    "noinit_itable",
+                    "/dev/drbd" + minor,
+                    mountPoint().toString());
         }
         return awaitPending(FILE_SYSTEM_WAIT) && isMounted();
     }

@@ -1,7 +1,8 @@
 package io.skep.engine.replica;
+
 import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One device in {@code /proc/drbd}, with DRBD's own names for its states.
@@ -11,8 +12,8 @@ import java.util.regex.Pattern;
  */
 public record DrbdStatus(
         String connection, String role, String peerRole, String disk, String peerDisk, boolean suspended, int percent) {
-    private static final Pattern DEVICE = Pattern.compile(
-            " *([0-9]+): cs:(\\w+) ro:(\\w+)/(\\w+) ds:(\\w+)/(\\w+) . (.).*((?:\n(?! *[0-9]+: ).*)*)");
+    private static final Pattern DEVICE =
+            Pattern.compile(" *([0-9]+): cs:(\\w+) ro:(\\w+)/(\\w+) ds:(\\w+)/(\\w+) . (.).*((?:\n(?! *[0-9]+: ).*)*)");
     private static final Pattern PROGRESS = Pattern.compile("sync'ed: *([0-9]{1,3})");
 
     /** Returns the state of a device, or null if it does not exist. */

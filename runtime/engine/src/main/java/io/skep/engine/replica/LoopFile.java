@@ -1,12 +1,13 @@
 package io.skep.engine.replica;
+
 import io.skep.common.ByteSizes;
+import io.skep.linux.KernelFile;
+import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
-import java.io.IOException;
-import io.skep.linux.KernelFile;
-import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** A preallocated file as a block device. Without holes, a full host disk cannot make its writes fail. */
 record LoopFile(Path file) {
@@ -55,7 +56,10 @@ record LoopFile(Path file) {
     private @Nullable String device() throws IOException {
         try (DirectoryStream<Path> devices = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
             for (Path device : devices) {
-                if (KernelFile.read(device + "/loop/backing_file").text().strip().equals(file.toString())) {
+                if (KernelFile.read(device + "/loop/backing_file")
+                        .text()
+                        .strip()
+                        .equals(file.toString())) {
                     return "/dev/" + device.getFileName();
                 }
             }

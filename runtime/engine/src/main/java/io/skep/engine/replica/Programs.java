@@ -1,14 +1,15 @@
 package io.skep.engine.replica;
-import java.time.Duration;
-import java.nio.file.Files;
+
+import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.List;
-import java.nio.file.Path;
-import io.skep.linux.SearchPath;
 import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Runs the host's programs for DRBD, loop devices and ext4. On a frozen device, any of them may hang. */
 final class Programs {
@@ -42,8 +43,8 @@ final class Programs {
     }
 
     static Process start(String name, String... arguments) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(
-                        Stream.concat(Stream.of(find(name)), Stream.of(arguments)).toList())
+        ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of(find(name)), Stream.of(arguments))
+                        .toList())
                 .redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");
         Process process = builder.start();

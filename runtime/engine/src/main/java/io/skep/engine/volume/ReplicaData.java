@@ -1,27 +1,28 @@
 package io.skep.engine.volume;
-import io.skep.linux.AtomicFiles;
-import java.util.concurrent.ConcurrentHashMap;
-import io.skep.engine.record.CreateVolume;
-import io.skep.linux.DiskSync;
-import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
-import java.util.concurrent.FutureTask;
-import io.skep.engine.file.HostMounts;
-import java.io.IOException;
-import java.time.InstantSource;
-import java.io.InterruptedIOException;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.nio.file.Path;
-import io.skep.linux.PathExchange;
-import java.nio.file.StandardCopyOption;
-import java.util.TreeMap;
+
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.copy.TreeSize;
+import io.skep.engine.file.HostMounts;
+import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.DiskSync;
+import io.skep.linux.PathExchange;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The local volumes whose data is in a replica. The replica's file system takes the place of the volume's directory, so
@@ -138,7 +139,10 @@ public final class ReplicaData {
     }
 
     private Path createEmpty(String name) {
-        return Path.of(volumes.create(CreateVolume.newBuilder().setName(name).setDriver(Volumes.LOCAL).build())
+        return Path.of(volumes.create(CreateVolume.newBuilder()
+                        .setName(name)
+                        .setDriver(Volumes.LOCAL)
+                        .build())
                 .getMountpoint());
     }
 
@@ -150,7 +154,10 @@ public final class ReplicaData {
     /** Moves the files that shipped ones have overwritten to a new volume. */
     public void exportOverwritten(Volume volume) throws IOException {
         if (Files.isDirectory(overwritten(volume))) {
-            moveOut(volume, overwritten(volume), () -> createEmpty(volumes.staging().keptName(volume.getName())));
+            moveOut(
+                    volume,
+                    overwritten(volume),
+                    () -> createEmpty(volumes.staging().keptName(volume.getName())));
         }
     }
 

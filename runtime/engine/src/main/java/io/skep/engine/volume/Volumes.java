@@ -306,7 +306,11 @@ public final class Volumes {
             throws IOException {
         LocalDriver.validate(name, Map.of());
         try (var _ = locks.lock(name)) {
-            Volume requested = toVolume(CreateVolume.newBuilder().setName(name).putAllLabels(labels).build()).build();
+            Volume requested = toVolume(CreateVolume.newBuilder()
+                            .setName(name)
+                            .putAllLabels(labels)
+                            .build())
+                    .build();
             byName.remove(name);
             byName.put(name, local.replace(requested, data, home));
         }
@@ -431,7 +435,10 @@ public final class Volumes {
         List<String> names = new ArrayList<>();
         long bytes = 0;
         for (Volume volume : all()) {
-            if (!isOnThisNode(volume) || ReplicaData.includes(volume) || isUsed(volume.getName()) || !wanted.test(volume)) {
+            if (!isOnThisNode(volume)
+                    || ReplicaData.includes(volume)
+                    || isUsed(volume.getName())
+                    || !wanted.test(volume)) {
                 continue;
             }
             try {

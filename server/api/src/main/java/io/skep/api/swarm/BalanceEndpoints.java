@@ -1,6 +1,4 @@
 package io.skep.api.swarm;
-import io.skep.control.balance.LossPreview;
-import io.skep.wire.NodeStatus;
 
 import static io.skep.api.swarm.RotationEndpoints.word;
 
@@ -14,6 +12,7 @@ import io.skep.api.http.Router;
 import io.skep.control.balance.BalanceCommands;
 import io.skep.control.balance.DrainPreview;
 import io.skep.control.balance.DrainPreviewer;
+import io.skep.control.balance.LossPreview;
 import io.skep.control.balance.RebalancePlan;
 import io.skep.control.balance.RebalancePlanner;
 import io.skep.control.cluster.DownWorkerReaper;
@@ -26,6 +25,7 @@ import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodePolicy;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.Rebalance;
 import io.skep.wire.Service;
 import io.skep.wire.UpdateBalance;

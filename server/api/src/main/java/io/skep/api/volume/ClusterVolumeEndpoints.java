@@ -1,8 +1,4 @@
 package io.skep.api.volume;
-import io.skep.control.volume.Replicas;
-import io.skep.wire.RetiredReplica;
-import io.skep.wire.StaleCopy;
-import java.util.stream.Stream;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
@@ -12,6 +8,7 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
@@ -19,6 +16,8 @@ import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
+import io.skep.wire.RetiredReplica;
+import io.skep.wire.StaleCopy;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
@@ -30,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** {@code /skep/volumes} and {@code /skep/volume-policy}: the volumes of all nodes. A Skep extension. */
 public final class ClusterVolumeEndpoints {

@@ -1,6 +1,4 @@
 package io.skep.api.volume;
-import io.skep.control.volume.ReplicaStatus;
-import io.skep.control.volume.Replicas;
 
 import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
@@ -8,6 +6,8 @@ import io.skep.common.files.ShippedFiles;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.ReplicaStatus;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.volume.Volumes;
@@ -82,7 +82,8 @@ final class VolumeListing {
     NavigableSet<String> names(boolean withAnonymous) {
         NavigableSet<String> names = new TreeSet<>();
         state.volumes().values().stream()
-                .filter(volume -> !VolumeRecords.isOnlyOldName(volume) && !volume.getReplication().getRemoving())
+                .filter(volume -> !VolumeRecords.isOnlyOldName(volume)
+                        && !volume.getReplication().getRemoving())
                 .forEach(volume -> names.add(volume.getName()));
         state.dataRecords().values().stream()
                 .map(DataRecord::getSource)
@@ -210,8 +211,8 @@ final class VolumeListing {
                         standbyId, VolumeRecords.nodeName(state, standbyId), ReplicaStatus.ofStandby(volume), null));
             }
             Replicas.kept(volume)
-                    .forEach(kept -> copies.add(
-                            new Copy(kept.getNodeId(), VolumeRecords.nodeName(state, kept.getNodeId()), "stale", null)));
+                    .forEach(kept -> copies.add(new Copy(
+                            kept.getNodeId(), VolumeRecords.nodeName(state, kept.getNodeId()), "stale", null)));
             volume.getStaleCopiesList()
                     .forEach(stale -> copies.add(copy(
                             name,

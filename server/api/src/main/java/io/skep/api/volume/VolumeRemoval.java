@@ -1,6 +1,4 @@
 package io.skep.api.volume;
-import io.skep.control.volume.Replicas;
-import io.skep.wire.RetiredReplica;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
@@ -8,10 +6,12 @@ import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
+import io.skep.wire.RetiredReplica;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
@@ -110,7 +110,8 @@ final class VolumeRemoval {
                 .awaitLocalState(
                         each -> deleting(each).allMatch(node -> NodeVolumes.unreachable(node) != null), STOP_TIMEOUT);
         deleting(latest)
-                .forEach(node -> warnings.add("node " + DisplayFormat.name(node) + " has yet to delete its replica of volume " + name));
+                .forEach(node -> warnings.add(
+                        "node " + DisplayFormat.name(node) + " has yet to delete its replica of volume " + name));
     }
 
     private Stream<Node> deleting(ClusterState latest) {

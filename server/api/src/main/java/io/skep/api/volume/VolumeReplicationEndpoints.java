@@ -1,19 +1,20 @@
 package io.skep.api.volume;
-import io.skep.api.http.Call;
+
 import io.skep.api.backend.ClusterProvider;
-import io.skep.store.ClusterState;
+import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
-import java.util.Locale;
-import io.skep.wire.ReplicaPair;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
 import io.skep.common.ReplicaPorts;
 import io.skep.control.volume.ReplicaStatus;
-import io.skep.api.http.Reply;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.RetiredReplica;
-import io.skep.api.http.Router;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.wire.VolumeReplication;
+import java.util.Locale;
 
 /** {@code /skep/volumes/{name}/replication}: turns replication on and off, and follows it. A Skep extension. */
 final class VolumeReplicationEndpoints {

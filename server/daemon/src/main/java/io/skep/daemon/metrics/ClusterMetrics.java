@@ -1,6 +1,4 @@
 package io.skep.daemon.metrics;
-import io.skep.control.volume.Replicas;
-import io.skep.wire.VolumeRecord;
 
 import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.BackupStatus.Step;
@@ -12,6 +10,7 @@ import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.ServiceHealth;
 import io.skep.control.explain.SwarmCertificate;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.Replicas;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -21,6 +20,7 @@ import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateStatus.UpdateState;
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.EnumMap;
@@ -226,7 +226,8 @@ final class ClusterMetrics {
 
     private void writeReplicas() {
         List<VolumeRecord> volumes = state.volumes().values().stream()
-                .filter(volume -> volume.getReplication().getWanted() && !volume.getNodeId().isEmpty())
+                .filter(volume -> volume.getReplication().getWanted()
+                        && !volume.getNodeId().isEmpty())
                 .toList();
         out.gauge("skep_volume_standby_in_sync", "Whether a replicated volume has two current copies");
         volumes.forEach(volume -> out.add(

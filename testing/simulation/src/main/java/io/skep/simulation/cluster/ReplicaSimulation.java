@@ -1,51 +1,51 @@
 package io.skep.simulation.cluster;
-import java.util.ArrayList;
-import io.skep.wire.Cluster;
-import io.skep.store.ClusterState;
-import io.skep.wire.Command;
-import io.skep.control.model.CommandException;
-import java.util.function.Consumer;
+
+import io.skep.agent.volume.ReplicaController;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlLoop;
-import java.time.Duration;
-import io.skep.store.FeatureLevel;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.io.IOException;
-import java.time.Instant;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeOperations;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.simulation.environment.InvariantViolation;
+import io.skep.simulation.environment.SimulatedIds;
+import io.skep.simulation.environment.ViolationRecorder;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
-import java.util.List;
-import java.util.Map;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
 import io.skep.wire.Mount;
 import io.skep.wire.MoveVolume;
-import io.skep.control.volume.NamedMount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
-import java.util.Objects;
-import io.skep.control.model.ProtoTimes;
-import java.util.Random;
-import io.skep.agent.volume.ReplicaController;
+import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
-import io.skep.control.volume.Replicas;
 import io.skep.wire.ServiceSpec;
-import java.util.Set;
-import io.skep.simulation.environment.SimulatedIds;
-import io.skep.common.label.SkepLabel;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
-import io.skep.control.model.TaskStates;
-import io.skep.store.Transaction;
-import java.io.UncheckedIOException;
-import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.wire.VolumeOperation;
-import io.skep.control.volume.VolumeOperations;
 import io.skep.wire.VolumeRecord;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.wire.VolumeReport;
-
-import io.skep.wire.ReplicaOrder.Role;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * One replicated volume on three workers: the production control loop and {@link ReplicaController}, with
@@ -192,7 +192,9 @@ final class ReplicaSimulation {
         throw verdict.violation(
                 "convergence",
                 "the volume does not get back in sync: " + volume().getNodeId() + " " + Replicas.pair(volume())
-                        + hosts.stream().map(host -> host.id + " " + host.replica.status()).toList());
+                        + hosts.stream()
+                                .map(host -> host.id + " " + host.replica.status())
+                                .toList());
     }
 
     private Host host(String id) {
@@ -220,7 +222,8 @@ final class ReplicaSimulation {
                 // Only an administrator can help if the other replica is damaged too, or is being replaced.
                 if (Replicas.pair(volume()).getStandbyEstablished()
                         && !VolumeRecords.isMoving(volume())
-                        && hosts.stream().allMatch(each -> each.replica.isLinked() == Replicas.isHolder(volume(), each.id))
+                        && hosts.stream()
+                                .allMatch(each -> each.replica.isLinked() == Replicas.isHolder(volume(), each.id))
                         && hosts.stream().allMatch(each -> !each.replica.isLinked() || each.replica.isUpToDate())) {
                     host.replica.failDisk();
                 }
@@ -229,7 +232,8 @@ final class ReplicaSimulation {
             case 12 -> {
                 if (host(volume().getNodeId()).replica.isUpToDate()) {
                     var _ = execute(Command.newBuilder()
-                            .setMoveVolume(MoveVolume.newBuilder().setName(VOLUME).setTargetId(host.id)));
+                            .setMoveVolume(
+                                    MoveVolume.newBuilder().setName(VOLUME).setTargetId(host.id)));
                 }
             }
             case 13, 14 -> leader = new ControlLoop(state, now, ids, List::of);
@@ -352,7 +356,8 @@ final class ReplicaSimulation {
                     .setVolume(VOLUME)
                     .setOperationId(operation.getId());
             Role role = operation.getReplica().getRole();
-            if (!host.controllers.containsKey(operation.getId()) && !(host.reachesLeader() && deliver(report.build()))) {
+            if (!host.controllers.containsKey(operation.getId())
+                    && !(host.reachesLeader() && deliver(report.build()))) {
                 continue;
             } else if (role == Role.PRIMARY || role == Role.STANDBY) {
                 host.controllers

@@ -1,11 +1,12 @@
 package io.skep.simulation.cluster;
-import java.util.HashSet;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
-import io.skep.wire.Peer;
-import io.skep.agent.exec.ReplicaDevice;
-import java.util.Set;
+
 import io.grpc.Status;
+import io.skep.agent.exec.ReplicaDevice;
+import io.skep.wire.Peer;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A model of one node's DRBD resource: its disk states, handshake and fencing, and the writes that its disk has. */
 final class SimulatedReplica implements ReplicaDevice {

@@ -1,16 +1,16 @@
 package io.skep.simulation.cluster;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Objects;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Random;
-import org.junit.jupiter.api.Test;
-import io.skep.simulation.environment.ViolationRecorder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.simulation.cluster.ReplicaSimulation.Bug;
+import io.skep.simulation.environment.ViolationRecorder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ReplicaSimulationTest {
@@ -29,7 +29,9 @@ class ReplicaSimulationTest {
         for (int seed = 0; seed < SEEDS; seed++) {
             String violation = run(seed, Bug.NONE);
             assertThat(violation)
-                    .as("seed %d, after\n%s", seed, String.join("\n", lines.subList(Math.max(0, lines.size() - 30), lines.size())))
+                    .as(
+                            "seed %d, after\n%s",
+                            seed, String.join("\n", lines.subList(Math.max(0, lines.size() - 30), lines.size())))
                     .isEmpty();
         }
         assertThat(List.of(

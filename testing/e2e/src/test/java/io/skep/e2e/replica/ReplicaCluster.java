@@ -1,0 +1,195 @@
+package io.skep.e2e.replica;
+
+import io.skep.common.JsonView;
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
+import io.skep.e2e.lab.UmlLab;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Three managers, each on a kernel of its own, with a stack of databases. */
+final class ReplicaCluster implements AutoCloseable {
+    static final String STACK = "ledger";
+    static final List<Integer> GUESTS = List.of(1, 2, 3);
+    static final Duration SETTLED = Duration.ofMinutes(6);
+
+    private static final Path DATA = UmlLab.HOME.resolve("testing/e2e/src/test/data/replica");
+    private static final Path PROGRAMS = UmlLab.CACHE.resolve("replica-programs");
+
+    final UmlLab lab;
+    final List<Database> databases;
+
+    /** The state of a volume's replication. The nodes are numbers of guests, or 0. */
+    record Pair(String state, int primary, int standby, long sizeBytes, String message) {
+        boolean isInSync() {
+            return state.equals("in-sync");
+        }
+    }
+
+    ReplicaCluster(String prefix, List<Database> databases) {
+        Shell.run(Duration.ofMinutes(30), Map.of(), List.of(DATA + "/prepare", PROGRAMS.toString()))
+                .expect();
+        this.lab = new UmlLab(prefix, GUESTS.size(), true, PROGRAMS);
+        this.databases = databases;
+    }
+
+    void form() {
+        for (int guest : GUESTS) {
+            lab.shell(guest, """
+                    echo 'echo $$ >/run/engine.pid; SKEP_BUILT=%1$s SKEP_JAVA_HOME=%2$s DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 \
+                    exec %1$s/bin/skepd -H unix:///run/skep.sock' >/etc/engine
+                    sync
+                    """.formatted(UmlLab.HOME, System.getProperty("java.home")))
+                    .expect();
+            startDaemon(guest);
+        }
+        for (int guest : GUESTS) {
+            Await.until("skepd has started", SETTLED, () -> docker(guest, "version").status() == 0, this::logs);
+            docker(guest, "import " + PROGRAMS + "/image.tar ledger:1").expect();
+        }
+        docker(1, "swarm init --advertise-addr " + lab.address(1)).expect();
+        String token = docker(1, "swarm join-token -q manager").expect();
+        for (int guest : GUESTS.subList(1, GUESTS.size())) {
+            // On a busy machine the command times out, and the node joins nevertheless.
+            Shell.Result join = docker(guest, "swarm join --token " + token + " " + lab.address(1));
+            Await.until("guest " + guest + " has joined", SETTLED, () -> readyManagers() == guest, join::err);
+        }
+    }
+
+    long readyManagers() {
+        return docker(1, "node ls --format {{.Status}}/{{.ManagerStatus}}")
+                .out()
+                .lines()
+                .filter(line -> line.matches("Ready/(Leader|Reachable)"))
+                .count();
+    }
+
+    /** Does nothing if it runs. */
+    void startDaemon(int guest) {
+        lab.shell(
+                        guest,
+                        "kill -0 $(cat /run/engine.pid) || setsid -f bash /etc/engine </dev/null >/dev/console 2>&1")
+                .expect();
+    }
+
+    /** Signals a guest's daemon, and waits until it has ended. With PWR, it stops its containers as for a shutdown. */
+    void stopDaemon(int guest, String signal) {
+        lab.shell(guest, "pid=$(cat /run/engine.pid); kill -" + signal + " $pid; tail --pid $pid -f /dev/null")
+                .expect();
+    }
+
+    /**
+     * Deploys the databases.
+     *
+     * @param version of the services; one that begins with "bad" deletes its data and fails
+     */
+    Shell.Result deploy(int guest, String kind, String version, String options) {
+        StringBuilder services = new StringBuilder("services:\n");
+        StringBuilder volumes = new StringBuilder("volumes:\n");
+        for (Database database : databases) {
+            services.append("""
+                    %1$s:
+                      image: ledger:1
+                      command: [/lab/database, serve, %1$s]
+                      user: "999"
+                      environment: {VERSION: "%2$s"}
+                      stop_signal: %3$s
+                      stop_grace_period: 30s
+                      ports: [{target: 7000, published: %4$d, mode: host}]
+                      volumes: ["%1$s:/data", "%5$s/usr:/usr:ro", "%6$s:/lab:ro"]
+                      deploy: {restart_policy: {delay: 1s}}
+                    """.formatted(
+                            database.key(),
+                            version,
+                            database == Database.POSTGRES ? "SIGINT" : "SIGTERM",
+                            database.port(),
+                            PROGRAMS,
+                            DATA)
+                    .indent(2));
+            volumes.append("  %s: {labels: {io.skep.volume: %s, io.skep.volume.size: 128M}}\n"
+                    .formatted(database.key(), kind));
+        }
+        try {
+            Path file = Files.writeString(lab.state().resolve("compose.yaml"), services.append(volumes));
+            return skep(guest, "stack deploy --resolve-image never -c " + file + " " + options + " " + STACK);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Shell.Result docker(int guest, String arguments) {
+        return Shell.run(
+                SETTLED,
+                Map.of("DOCKER_HOST", lab.dockerHost(guest)),
+                Stream.of(("docker " + arguments).split(" +")).toList());
+    }
+
+    Shell.Result skep(int guest, String arguments) {
+        return SkepCli.run(SETTLED, Map.of("DOCKER_HOST", lab.dockerHost(guest)), List.of(arguments.split(" +", 0)));
+    }
+
+    /** Returns a pair whose state is empty if the guest does not answer. */
+    Pair pair(int guest, String volume) {
+        Shell.Result response = Shell.run(
+                "curl",
+                "-fsm10",
+                "--unix-socket",
+                lab.dockerHost(guest).substring("unix://".length()),
+                "http://skep/skep/volumes/" + volume + "/replication");
+        try {
+            JsonView json = response.status() == 0
+                    ? JsonView.read(response.out().getBytes(StandardCharsets.UTF_8))
+                    : JsonView.EMPTY;
+            return new Pair(
+                    json.text("State"),
+                    number(json.text("Primary")),
+                    number(json.text("Standby")),
+                    json.number("Size"),
+                    json.text("Message"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private int number(String name) {
+        return GUESTS.stream()
+                .filter(guest -> lab.name(guest).equals(name))
+                .findFirst()
+                .orElse(0);
+    }
+
+    Pair awaitSync(String volume) {
+        return Await.untilMatches(volume + " is in sync", SETTLED, () -> pair(1, volume), Pair::isInSync);
+    }
+
+    /** Returns a shell expression for the directory of a database's replica on a guest. */
+    String replicaDirectory(String volume, int primary) {
+        String data = docker(primary, "volume inspect --format {{.Mountpoint}} " + volume)
+                .expect();
+        return data.substring(0, data.indexOf("/.mount/"));
+    }
+
+    String logs() {
+        StringBuilder text = new StringBuilder();
+        for (int guest : GUESTS) {
+            List<String> lines = lab.console(guest).lines().toList();
+            text.append(lab.name(guest)).append(":\n");
+            lines.subList(Math.max(0, lines.size() - 40), lines.size())
+                    .forEach(line -> text.append(line).append('\n'));
+        }
+        return text.toString();
+    }
+
+    @Override
+    public void close() {
+        lab.close();
+    }
+}

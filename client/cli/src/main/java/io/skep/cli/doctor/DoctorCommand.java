@@ -162,6 +162,7 @@ public final class DoctorCommand implements Callable<Integer> {
                 if (configuration.engine().containerd().isEmpty()) {
                     findings.add(OverlayFinding.of(configuration.dataRoot()));
                 }
+                findings.addAll(ReplicationFindings.of(configuration, System.getenv("DOCKER_HOST")));
             }
             findings.addAll(doctor.lowMemory(HostMachine.memoryBytes()));
             findings.add(clock(LinuxClock.isSynchronized()));

@@ -132,6 +132,7 @@ final class AdoptionHost {
             skep.install(file, facts.machine().missingPackages());
         }
         skep.commit();
+        skep.installReplicationPackages();
         write("node-id", nodeId);
     }
 

@@ -36,6 +36,7 @@ public record ManagerApi(ApiClient api) {
                 }
             }
         }
+        List<JsonView> volumes = volumes();
         return new ClusterFacts(
                 swarm.text("ID"),
                 swarm.text("TLSInfo", "TrustRoot"),
@@ -43,7 +44,8 @@ public record ManagerApi(ApiClient api) {
                 networks,
                 api.find(FloatingAddressSetup.PATH).text("Address"),
                 api.find("/skep/volume-policy").text("Policy"),
-                pinnedVolumes(),
+                pinned(volumes),
+                volumes.stream().anyMatch(volume -> volume.at("Replication").flag("Wanted")),
                 api.find("/skep/backup"),
                 api.find(ProxySetup.PATH),
                 api.find(ProxySetup.ACME_PATH),
@@ -52,7 +54,15 @@ public record ManagerApi(ApiClient api) {
 
     /** Returns the names of the pinned volumes, by the ID of their owner. */
     Map<String, List<String>> pinnedVolumes() throws IOException {
-        return api.find("/skep/volumes").list("Volumes").stream()
+        return pinned(volumes());
+    }
+
+    private List<JsonView> volumes() throws IOException {
+        return api.find("/skep/volumes").list("Volumes");
+    }
+
+    private static Map<String, List<String>> pinned(List<JsonView> volumes) {
+        return volumes.stream()
                 .filter(volume -> volume.text("Kind").equals("pinned"))
                 .collect(Collectors.groupingBy(
                         volume -> volume.text("NodeID"),

@@ -87,12 +87,14 @@ public final class Provisioner {
 
     /** Observes the hosts and returns the plan. Changes nothing. */
     public ClusterPlan plan() throws IOException {
-        return DataRootCheck.extend(AddressCheck.between(hosts).extend(planChanges()), hosts);
+        Observation observed = hosts.observe();
+        ClusterPlan plan = DataRootCheck.extend(AddressCheck.between(hosts).extend(planChanges(observed)), hosts);
+        return ReplicationCheck.on(hosts)
+                .extend(plan, observed.cluster() != null && observed.cluster().replicatesVolumes());
     }
 
-    private ClusterPlan planChanges() throws IOException {
+    private ClusterPlan planChanges(Observation observed) throws IOException {
         ClusterCertificates certificates = local.certificates();
-        Observation observed = hosts.observe();
         Set<String> dockerHosts = observed.hosts().entrySet().stream()
                 .filter(host -> !host.getKey().runsSkep())
                 .map(host -> host.getValue().machine().safeName())
@@ -197,7 +199,7 @@ public final class Provisioner {
     }
 
     private ClusterPlan replan(DisruptionNotice notice) throws IOException {
-        ClusterPlan plan = planChanges();
+        ClusterPlan plan = planChanges(hosts.observe());
         if (!plan.problems().isEmpty()) {
             throw new IOException(String.join("; ", plan.problems()));
         }
@@ -206,7 +208,12 @@ public final class Provisioner {
     }
 
     private static boolean needsPreparation(HostPlan host) {
-        return Stream.of(HostStep.ROLL_BACK, HostStep.FIREWALL, HostStep.DEPENDENCIES, HostStep.INSTALL)
+        return Stream.of(
+                                HostStep.ROLL_BACK,
+                                HostStep.FIREWALL,
+                                HostStep.DEPENDENCIES,
+                                HostStep.INSTALL,
+                                HostStep.REPLICATION_PACKAGES)
                         .anyMatch(host::has)
                 || (host.has(HostStep.CONFIGURE) && !host.isServing())
                 || (host.has(HostStep.UPGRADE) && !host.facts().isMember());
@@ -251,6 +258,12 @@ public final class Provisioner {
             if (host.has(HostStep.INSTALL)
                     || (host.has(HostStep.UPGRADE) && !host.facts().isMember())) {
                 install(skep, host);
+            }
+            if (host.has(HostStep.REPLICATION_PACKAGES)) {
+                progress.status(name, "installing the packages for replicated volumes");
+            }
+            if (host.installsReplicationPackages()) {
+                skep.installReplicationPackages();
             }
         }
         if (configures) {

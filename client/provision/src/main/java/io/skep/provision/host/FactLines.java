@@ -94,11 +94,9 @@ final class FactLines {
                     listeners,
                     all("missing-module"),
                     all("missing-package"),
+                    all("replication-package"),
                     text("firewall"),
-                    all("rule").stream()
-                            .map(rule -> new FirewallRule(
-                                    CanonicalAddress.of(word(rule, 0)), Integer.parseInt(word(rule, 1)), word(rule, 2)))
-                            .collect(Collectors.toSet()),
+                    all("rule").stream().map(FirewallRule::parse).collect(Collectors.toSet()),
                     Set.copyOf(all("running")),
                     new DockerPresence(
                             all("docker-running"),

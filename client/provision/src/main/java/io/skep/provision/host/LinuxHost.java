@@ -117,7 +117,8 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
     }
 
     static MachineFacts observeMachine(RootShell shell, InstantSource clock) throws IOException {
-        FactLines lines = new FactLines(shell.run(HostScripts.load("docker-facts", "machine"), Map.of(), TIMEOUT));
+        FactLines lines = new FactLines(
+                shell.run(HostScripts.load("docker-facts", "replication-packages", "machine"), Map.of(), TIMEOUT));
         Instant now = clock.instant();
         if (!lines.text("system").equals("Linux")) {
             throw new IOException("unsupported operating system " + lines.text("system") + ": expected Linux");

@@ -87,6 +87,21 @@ final class LinuxScript {
                 .set("PACKAGES", dependencies);
     }
 
+    static LinuxScript replicationFacts(String dataRoot, String link) throws IOException {
+        return load("replication-facts")
+                .set("ROOT", "")
+                .set("DATA_ROOT", dataRoot)
+                .set("LINK", link);
+    }
+
+    static LinuxScript installReplicationPackages() throws IOException {
+        return load("packages", "replication-packages", "replication-install");
+    }
+
+    static LinuxScript closeReplicaPorts(String firewall) throws IOException {
+        return load("replication-close").set("FIREWALL", firewall).set("PORTS", FirewallRule.REPLICA_PORTS);
+    }
+
     static LinuxScript commit() throws IOException {
         return load("commit");
     }

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
  * @param listeners the name of the process on each port, by keys such as {@code 2377/tcp} and, on Linux, also
  *     {@code 127.0.0.53:53/udp}
  * @param missingPackages Debian's names of the programs that Skep uses and the host lacks
+ * @param replicationPackages the missing packages for replicated volumes that apt can install
  * @param firewall the name of the active firewall; empty if there is none
  * @param runningUnits those of {@code skepd} and {@code docker} that are running
  */
@@ -41,6 +42,7 @@ public record MachineFacts(
         Map<String, String> listeners,
         List<String> missingModules,
         List<String> missingPackages,
+        List<String> replicationPackages,
         String firewall,
         Set<FirewallRule> firewallRules,
         Set<String> runningUnits,

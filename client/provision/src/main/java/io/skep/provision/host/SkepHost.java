@@ -71,6 +71,16 @@ public final class SkepHost extends LinuxHost {
         run(LinuxScript.installDependencies(dependencies));
     }
 
+    /** Installs the packages for replicated volumes that apt has. If that fails, the user only gets a notice. */
+    public void installReplicationPackages() throws IOException {
+        run(LinuxScript.installReplicationPackages());
+    }
+
+    /** Examines the host, with the data directory of these settings and the interface between the nodes. */
+    public ReplicationFacts observeReplication(JsonView settings, String link) throws IOException {
+        return ReplicationFacts.parse(run(LinuxScript.replicationFacts(LinuxDaemon.SKEP.dataRoot(settings), link)));
+    }
+
     /** Returns a tar.gz of a manager's swarm directory, for a version that cannot make a backup. */
     public byte[] copyState(HostFacts facts) throws IOException {
         return run(LinuxScript.copyState(facts.daemon())).getBytes(StandardCharsets.ISO_8859_1);
@@ -80,6 +90,9 @@ public final class SkepHost extends LinuxHost {
     public void reset(HostFacts facts, DaemonFiles original, boolean volumes) throws IOException {
         api().close();
         run(LinuxScript.uninstall(facts.daemon(), volumes));
+        if (!facts.machine().firewall().isEmpty()) {
+            run(LinuxScript.closeReplicaPorts(facts.machine().firewall()));
+        }
         if (!facts.daemon().managed().fields().isEmpty()) {
             configure(facts, original, false);
         }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param floatingAddress empty if none is set
  * @param volumePolicy empty if the managers are too old to have one
  * @param pinnedVolumes their names, by the ID of the node that owns them
+ * @param replicatesVolumes whether a volume is, or is meant to be, replicated
  * @param backup the response of {@code GET /skep/backup}
  * @param proxy the response of {@code GET /skep/proxy}
  * @param acme the response of {@code GET /skep/proxy/acme}
@@ -26,6 +27,7 @@ public record ClusterFacts(
         String floatingAddress,
         String volumePolicy,
         Map<String, List<String>> pinnedVolumes,
+        boolean replicatesVolumes,
         JsonView backup,
         JsonView proxy,
         JsonView acme,

@@ -35,6 +35,16 @@ public record HostPlan(
         return steps.containsKey(step);
     }
 
+    /** Returns whether the host may store replicas of volumes. */
+    public boolean canHoldReplicas() {
+        return host.runsSkep() && settings.runsContainers();
+    }
+
+    /** Returns whether to install the packages for replicated volumes. A new host may get its package lists first. */
+    public boolean installsReplicationPackages() {
+        return has(HostStep.REPLICATION_PACKAGES) || (has(HostStep.INSTALL) && canHoldReplicas());
+    }
+
     /** Returns whether the cluster relies on the daemon, so that it must not restart together with others. */
     public boolean isServing() {
         return node != null && node.ready();

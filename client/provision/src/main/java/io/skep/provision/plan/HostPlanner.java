@@ -30,6 +30,7 @@ final class HostPlanner {
     private final Observation observed;
     private final LocalState local;
     private final Set<String> sources = new LinkedHashSet<>();
+    private final Set<String> skepSources = new LinkedHashSet<>();
     private final List<String> managers = new ArrayList<>();
 
     HostPlanner(Inventory inventory, Observation observed, LocalState local) {
@@ -38,7 +39,11 @@ final class HostPlanner {
         this.local = local;
         observed.hosts().forEach((host, facts) -> {
             String address = AddressPlanner.advertised(host, facts);
-            sources.add(AddressPlanner.source(facts.machine(), address));
+            String source = AddressPlanner.source(facts.machine(), address);
+            sources.add(source);
+            if (host.runsSkep()) {
+                skepSources.add(source);
+            }
             if (host.isManager()) {
                 managers.add(AddressPlanner.withPort(address, 2377));
             }
@@ -55,9 +60,13 @@ final class HostPlanner {
 
         List<Integer> proxyPorts =
                 settings.runsContainers() ? new ProxyPlanner(inventory).ports(host, observed.cluster()) : List.of();
+        boolean canHoldReplicas = host.runsSkep() && settings.runsContainers();
         List<FirewallRule> rules = new ArrayList<>();
         if (!facts.machine().firewall().isEmpty()) {
             rules.addAll(AddressPlanner.rules(sources, settings.values().containsKey("lan-domain")));
+            if (canHoldReplicas) {
+                skepSources.forEach(source -> rules.add(new FirewallRule(source, FirewallRule.REPLICA_PORTS, "tcp")));
+            }
             rules.addAll(ProxyPlanner.rules(host, proxyPorts, sources));
             rules.removeAll(facts.machine().firewallRules());
         }
@@ -81,6 +90,12 @@ final class HostPlanner {
         SkepPackage skepPackage = host.runsSkep() ? SkepPackage.choose(local.packages(), facts) : null;
         if (host.runsSkep()) {
             planSoftware(facts, skepPackage, dependencies, steps);
+        }
+        List<String> forReplicas = facts.machine().replicationPackages();
+        if (canHoldReplicas && !forReplicas.isEmpty()) {
+            steps.put(
+                    HostStep.REPLICATION_PACKAGES,
+                    "install " + String.join(", ", forReplicas) + " for replicated volumes");
         }
 
         List<String> names = Stream.of(

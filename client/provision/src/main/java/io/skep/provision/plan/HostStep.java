@@ -7,6 +7,7 @@ public enum HostStep {
     DEPENDENCIES,
     INSTALL,
     UPGRADE,
+    REPLICATION_PACKAGES,
     CONFIGURE,
     INIT,
     JOIN,

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Adds RULES, one "SOURCE PORT PROTOCOL" per line, to the active firewall. LINK is the interface between the nodes.
+# Adds RULES, one "SOURCE PORTS PROTOCOL" per line, to the active firewall. LINK is the interface between the nodes.
 lock
 if [ "$FIREWALL" = firewalld ]; then
   zone=$(firewall-cmd --get-zone-of-interface="$LINK" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
@@ -17,7 +17,7 @@ echo "$RULES" | while read -r source port protocol; do
     case $source:$protocol in
       any:*) set -- "$port/$protocol" ;;
       *:esp) set -- from "$source" to any proto esp ;;
-      *) set -- from "$source" to any port "$port" proto "$protocol" ;;
+      *) set -- from "$source" to any port "$(echo "$port" | tr - :)" proto "$protocol" ;;
     esac
     quietly ufw allow "$@" comment skep
   else

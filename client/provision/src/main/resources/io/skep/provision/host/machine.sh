@@ -48,16 +48,17 @@ has restic || echo "missing-package restic"
 has haproxy || echo "missing-package haproxy"
 has git || echo "missing-package git"
 has ssh || echo "missing-package openssh-client"
+replication_packages | sed 's/^/replication-package /'
 
 if has ufw && ufw status 2>/dev/null | grep -q '^Status: active'; then
   echo "firewall ufw"
   ufw show added | sed -n "s/ comment '.*//; s/^ufw allow \([0-9]*\)\/\([a-z]*\)$/rule any \1 \2/p
-    s/^ufw allow from \([^ ]*\) to any port \([0-9]*\) proto \([a-z]*\)$/rule \1 \2 \3/p
+    s/^ufw allow from \([^ ]*\) to any port \([0-9:]*\) proto \([a-z]*\)$/rule \1 \2 \3/p
     s/^ufw allow from \([^ ]*\) \(to any \)\{0,1\}proto esp$/rule \1 0 esp/p"
 elif has firewall-cmd && firewall-cmd --quiet --state 2>/dev/null; then
   echo "firewall firewalld"
   firewall-cmd --list-all-zones | sed -n 's/.*rule port port="\([0-9]*\)" protocol="\([a-z]*\)" accept$/rule any \1 \2/p
-    s/.*source address="\([^"]*\)" port port="\([0-9]*\)" protocol="\([a-z]*\)" accept$/rule \1 \2 \3/p
+    s/.*source address="\([^"]*\)" port port="\([0-9-]*\)" protocol="\([a-z]*\)" accept$/rule \1 \2 \3/p
     s/.*source address="\([^"]*\)" protocol value="esp" accept$/rule \1 0 esp/p'
 fi
 

@@ -1,3 +1,3 @@
 # shellcheck shell=sh
-# Follows firewall.sh. Records RULES, because machine.sh does not report port ranges.
+# Follows firewall.sh. Records RULES for storage-facts.sh.
 echo "$RULES" >"${state:?}/storage.firewall"

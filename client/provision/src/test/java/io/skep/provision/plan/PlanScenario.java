@@ -124,6 +124,7 @@ public final class PlanScenario {
                         unlisted.stream()
                                 .collect(
                                         Collectors.toMap(node -> node.text("nodeId"), node -> node.strings("volumes"))),
+                        false,
                         yaml("Location: /backups, KeepLast: 3"),
                         facts.getFirst().at("proxy"),
                         facts.getFirst().at("acme"),
@@ -191,6 +192,7 @@ public final class PlanScenario {
                 host.texts("ports"),
                 host.strings("missingModules"),
                 host.strings("missingPackages"),
+                host.strings("replicationPackages"),
                 host.text("firewall"),
                 Set.of(),
                 Set.copyOf(host.strings("running")),

@@ -61,7 +61,10 @@ final class PlannedChangesTest {
             ``                               | node: worker, state: null                | elm: start skepd
             ``                               | node: worker, restartPending: true       | elm: restart skepd
             ``                               | node: worker, digest: stale              | elm: install a certificate for 192.168.1.12, elm; restart skepd
-            ``                               | node: worker, firewall: ufw              | elm: add 7 rules to ufw
+            ``                               | node: worker, firewall: ufw              | elm: add 8 rules to ufw
+            engine: docker                   | node: worker, firewall: ufw              | elm: add 7 rules to ufw
+            ``                               | node: worker, replicationPackages: [drbd-utils, kmod] | elm: install drbd-utils, kmod for replicated volumes
+            engine: docker                   | node: worker, replicationPackages: [drbd-utils] | ``
             labels: {disk: ssd}              | node: worker                             | elm: set the labels {disk=ssd}
             daemon: {mtu: 1400, debug: true} | node: worker                             | elm: change debug, mtu in daemon.json; restart skepd
             advertise: 192.168.1.12          | node: worker, advertised: 192.168.1.99   | elm: change swarm-advertise-addr in daemon.json; restart skepd
@@ -145,7 +148,29 @@ final class PlannedChangesTest {
                         new FirewallRule(source, 7946, "tcp"),
                         new FirewallRule(source, 7946, "udp"),
                         new FirewallRule(source, 4789, "udp"),
-                        new FirewallRule(source, 0, "esp"));
+                        new FirewallRule(source, 0, "esp"),
+                        new FirewallRule(source, "7800-7899", "tcp"));
+    }
+
+    @Test
+    void opensTheReplicaPortsOnlyFromSkepNodesToThoseThatRunTasks() throws IOException {
+        ClusterPlan plan = new PlanScenario(directory)
+                .host(
+                        "oak",
+                        "role: manager, daemon: {engine: none}",
+                        "firewall: ufw, replicationPackages: [drbd-utils]")
+                .host("elm", "", "firewall: ufw")
+                .host("box", "engine: docker", "firewall: ufw, addresses: [eth0 203.0.113.5/24]")
+                .plan("");
+
+        assertThat(plan.hosts())
+                .map(host -> host.rules().stream()
+                        .filter(rule -> rule.ports().equals("7800-7899"))
+                        .map(FirewallRule::source)
+                        .toList()
+                        .toString())
+                .containsExactly("[]", "[192.168.1.0/24]", "[]");
+        assertThat(plan.hosts()).map(HostPlan::installsReplicationPackages).containsExactly(false, true, false);
     }
 
     @ParameterizedTest

@@ -1,0 +1,26 @@
+package io.skep.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.cli.doctor.DoctorFinding.Level;
+import io.skep.provision.host.ReplicationFacts;
+import io.skep.provision.host.ReplicationFacts.Drawback;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class ReplicationFindingsTest {
+    @ParameterizedTest
+    @CsvSource({"false, OK", "true, WARN"})
+    void warnsOnlyOnAHostWithAReplica(boolean hasReplicas, Level level) {
+        List<DoctorFinding> findings =
+                ReplicationFindings.of(new ReplicationFacts(List.of(Drawback.NO_MODULE, Drawback.WIFI), hasReplicas));
+
+        assertThat(findings).map(DoctorFinding::level).containsExactly(level, level);
+        assertThat(findings.getFirst()).asString().contains("DRBD 8.4, which the kernel lacks", "linux-modules-extra");
+        assertThat(findings.getLast()).asString().contains("Wi-Fi");
+        assertThat(ReplicationFindings.of(new ReplicationFacts(List.of(), hasReplicas)))
+                .map(DoctorFinding::level)
+                .containsExactly(Level.OK);
+    }
+}

@@ -145,7 +145,7 @@ class VolumeMoveTest {
     @Test
     @Order(2)
     void movesBothVolumesWhileRowsAreCommitted() throws IOException {
-        assertThat(runFromGuide("# Moving volumes", manager))
+        assertThat(runFromGuide("## Move a volume", manager))
                 .contains("Moving volumes data, files from move4 to move3", "Node move4 keeps the old data until");
         assertNothingLostOn(manager);
         assertThat(manager.docker("volume", "inspect", "-f", "{{.Labels.purpose}}", "data")
@@ -291,7 +291,7 @@ class VolumeMoveTest {
 
     /** Runs the command that follows a heading of the guide, for the volume data and this node. */
     private String runFromGuide(String heading, LabHost node) throws IOException {
-        String command = String.join("\n", ManualPage.commands("guides/volume-moves.md", heading))
+        String command = String.join("\n", ManualPage.commands("guides/volumes.md", heading))
                 .replace("pgdata", "data")
                 .replace("pi-4", node.name());
         String path = System.getProperty("skep.home") + "/bin:" + System.getenv("PATH");

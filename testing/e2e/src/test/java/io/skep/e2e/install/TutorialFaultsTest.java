@@ -18,7 +18,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Follows the README and the tutorial word for word, as a user without root. {@code bin/cluster-faults} runs it. */
+/**
+ * Follows the README and the tutorial word for word, as a user without root. {@code bin/cluster-faults} runs it.
+ *
+ * <p>The hosts are namespaces, in which DRBD does not work. So it skips {@link #NEEDS_DRBD}, the volumes stay pinned,
+ * and it restores them where the reader's would fail over.
+ */
 @Tag("privileged")
 @EnabledIfSystemProperty(
         named = "skep.cluster.faults",
@@ -29,6 +34,7 @@ final class TutorialFaultsTest {
     private static final Path README = HOME.resolve("README.md");
     private static final Path TUTORIAL = HOME.resolve("docs/getting-started/tutorial.md");
     private static final String TITLE = "<title>Apiary</title>";
+    private static final String NEEDS_DRBD = "skep volume replicate --stack blog";
 
     @Test
     void tutorialFromARelease() throws Exception {
@@ -78,7 +84,7 @@ final class TutorialFaultsTest {
 
     private static void followTutorial(TutorialLab hosts, LaptopTerminal terminal) throws IOException {
         assertThat(follow(terminal, "## 2."))
-                .contains("Password for sudo on elm", "stops and starts photos", "Ctrl-C", "3/3 ready")
+                .contains("Password for sudo on elm", "stops and starts photos", "Ctrl-C", "3/3 managers", "4/4 ready")
                 .doesNotContain("Password for sudo on oak", "Password for sudo on nas");
         assertThat(hosts.nas().shell("docker ps --format '{{.Names}}'").lines()).contains("photos");
         assertThat(follow(terminal, "## 3.")).contains(TITLE);
@@ -88,20 +94,39 @@ final class TutorialFaultsTest {
         assertThat(follow(terminal, "## 5.")).contains("volume blog_db: snapshot", "volume blog_files: snapshot");
         checkBundle(terminal);
 
+        assertThat(commands(TUTORIAL, "## 6.")).contains(NEEDS_DRBD);
+        assertThat(follow(terminal, "## 6."))
+                .contains("Stack blog is deployed.")
+                .containsPattern("blog_db +waits .* skep volume replicate blog_db");
+
+        loseElm(hosts, terminal);
+        restoreInsteadOfFailover(terminal);
+        assertThat(follow(terminal, "## 7.")).contains("2/3 managers", "3/4 ready", "3/3 healthy", TITLE);
+        assertThat(follow(terminal, "## 8.")).contains("Restored volume blog_db on node ash", TITLE);
+        assertThat(Files.readString(TUTORIAL)).as("a step that was not run").doesNotContain("## 9.");
+    }
+
+    private static void loseElm(TutorialLab hosts, LaptopTerminal terminal) {
         hosts.elm().machine().disconnect();
         hosts.elm().machine().powerOff();
         Await.until(
-                "both proxies run on oak",
+                "the database waits for elm, and both proxies run elsewhere",
                 Duration.ofMinutes(2),
-                () -> terminal.run("skep stack ps blog | grep -c 'proxy.* oak .*running'")
-                        .out()
-                        .strip()
-                        .equals("2"),
+                () -> terminal.run("skep status").out().contains("pinned to node elm, which is down")
+                        && terminal.run("skep stack ps blog | grep -cE 'proxy.* (oak|ash) .*running'")
+                                .out()
+                                .strip()
+                                .equals("2"),
                 () -> terminal.run("skep status").out());
-        assertThat(follow(terminal, "## 6.")).contains("pinned to node elm, which is down", "502 Bad Gateway");
         assertThat(terminal.run("skep stack ps blog").expect()).containsPattern("blog_db.1 .* elm .* node is down");
-        assertThat(follow(terminal, "## 7.")).contains(TITLE, "2/2 ready", "3/3 healthy");
-        assertThat(Files.readString(TUTORIAL)).as("a step that was not run").doesNotContain("## 8.");
+        assertThat(terminal.run("curl -s http://oak:8080").expect()).contains("502 Bad Gateway");
+    }
+
+    /** Does what the tutorial advises for volumes that are not replicated. */
+    private static void restoreInsteadOfFailover(LaptopTerminal terminal) {
+        terminal.run("skep volume restore blog_db --to ash").expect();
+        terminal.run("skep volume restore blog_files --to oak").expect();
+        terminal.run("skep stack deploy").expect();
     }
 
     /** Only hosts with systemd have a journal to collect. */
@@ -117,6 +142,10 @@ final class TutorialFaultsTest {
     private static String follow(LaptopTerminal terminal, String heading) throws IOException {
         StringBuilder output = new StringBuilder();
         for (ManualPage.Step step : ManualPage.section(TUTORIAL, heading)) {
+            if (step.command().equals(NEEDS_DRBD)) {
+                System.out.println("not run, because the hosts have no DRBD: " + step.command());
+                continue;
+            }
             Shell.Result result = terminal.run(step.command());
             assertThat(result.status())
                     .as("%s%n%s", step.command(), result.out())

@@ -21,16 +21,18 @@ final class TutorialLab {
     private final DebianLab lab;
     private final DebianHost oak;
     private final DebianHost elm;
+    private final DebianHost ash;
     private final DebianHost nas;
     private final String hostsFile;
 
     TutorialLab(DebianLab lab) {
         this.lab = lab;
-        List<DebianHost> bare = lab.addBare(11, 12);
+        List<DebianHost> bare = lab.addBare(11, 12, 13);
         oak = bare.get(0);
         elm = bare.get(1);
+        ash = bare.get(2);
         nas = lab.addWithDocker(30).getFirst();
-        Map<String, DebianHost> hosts = Map.of("oak", oak, "elm", elm, "nas", nas);
+        Map<String, DebianHost> hosts = Map.of("oak", oak, "elm", elm, "ash", ash, "nas", nas);
         hostsFile = hosts.entrySet().stream()
                 .map(host -> host.getValue().address() + " " + host.getKey())
                 .collect(Collectors.joining("\n"));
@@ -71,7 +73,7 @@ final class TutorialLab {
                             List.of("bash", "-ec", push, MAKE_IMAGE, image, directory, registry.address()))
                     .expect();
         }
-        for (DebianHost host : List.of(oak, elm)) {
+        for (DebianHost host : List.of(oak, elm, ash)) {
             host.shell("echo '{\"registry-mirrors\": [\"http://%s\"]}' >/etc/skep/daemon.json"
                             .formatted(registry.address()))
                     .expect();

@@ -150,7 +150,7 @@ public enum SkepLabel {
             5,
             OPERATOR,
             "`keep`",
-            "[pins its named and anonymous volumes](../guides/stack-data.md) under either policy"),
+            "[pins its named and anonymous volumes](../guides/storage.md#named-volumes) under either policy"),
     VOLUMES_COMMON(
             "io.skep.volumes.common",
             List.of(SERVICE),
@@ -166,7 +166,7 @@ public enum SkepLabel {
             5,
             OPERATOR,
             "`locate`",
-            "its tasks [go to nodes that have their bind sources](../guides/stack-data.md#absolute-bind-mounts)"),
+            "its tasks [go to nodes that have their bind sources](../guides/storage.md#absolute-bind-mounts)"),
     BINDS_CREATE(
             "io.skep.binds.create",
             List.of(SERVICE),
@@ -233,7 +233,7 @@ public enum SkepLabel {
             5,
             SCOPE,
             "a digest",
-            "the tree of [shipped files](../guides/project-files.md) that belongs to the service's version"),
+            "the tree of [shipped files](../guides/storage.md#project-files) that belongs to the service's version"),
     FILES_SEED(
             "io.skep.files.seed",
             List.of(LabelTarget.VOLUME),
@@ -352,8 +352,8 @@ public enum SkepLabel {
             OPERATOR,
             "`pinned`, `replicated`, `ephemeral`, `shared`",
             "overrides the [volume policy](../guides/volumes.md#pin-volumes); `replicated` keeps a [second"
-                    + " copy](../guides/replicated-volumes.md), and needs level 6; `shared` puts it on the [cluster"
-                    + " file system](../guides/shared-volumes.md)"),
+                    + " copy](../guides/volumes.md#replicate-a-volume), and needs level 6; `shared` puts it on the"
+                    + " [cluster file system](../guides/storage.md#shared-volumes)"),
     VOLUME_SIZE(
             "io.skep.volume.size",
             List.of(LabelTarget.VOLUME),
@@ -361,7 +361,7 @@ public enum SkepLabel {
             6,
             OPERATOR,
             "a size; default `2G`",
-            "the space that a [replicated volume](../guides/replicated-volumes.md#size) takes at least"),
+            "the space that a [replicated volume](../guides/volumes.md#size) takes at least"),
     VOLUME_WRITERS(
             "io.skep.volume.writers",
             List.of(LabelTarget.VOLUME),

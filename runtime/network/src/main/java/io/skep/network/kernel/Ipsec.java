@@ -2,14 +2,14 @@ package io.skep.network.kernel;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.Subnet;
-import io.skep.linux.LinuxException;
+import io.skep.network.kernel.Xfrm.Ports;
+import io.skep.network.kernel.Xfrm.SecurityAssociation;
+import io.skep.network.kernel.Xfrm.Selector;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -44,30 +44,11 @@ public final class Ipsec {
     static final int SOURCE_PORT_LAST = 0x3ff;
     private static final int SOURCE_PORT_MASK = 0xff00;
 
-    static final int NEW_STATE = 0x10;
-    static final int DELETE_STATE = 0x11;
-    private static final int GET_STATES = 0x12;
-    private static final int NEW_POLICY = 0x13;
-    static final int DELETE_POLICY = 0x14;
-    private static final int GET_POLICIES = 0x15;
-    static final int PUT_POLICY = 0x19;
-    private static final int FLUSH_STATES = 0x1c;
-    private static final int FLUSH_POLICIES = 0x1d;
-
-    private static final int ATTRIBUTE_TEMPLATE = 5;
     private static final int ATTRIBUTE_CIPHER = 18;
     private static final int ATTRIBUTE_MARK = 21;
     private static final String CIPHER = "rfc4106(gcm(aes))";
-    private static final int CIPHER_NAME_BYTES = 64;
     private static final int CHECK_BITS = 64;
-    private static final int ESP = 50;
     private static final int UDP = 17;
-    private static final int OUT = 1;
-    private static final int ADDRESS_BYTES = 16;
-    private static final int SELECTOR_BYTES = 56;
-    private static final int STATE_BYTES = 224;
-    private static final int STATE_OWNER = 208;
-    private static final int STATE_FAMILY = 212;
     private static final int FNV_OFFSET = 0x811c9dc5;
     private static final int FNV_PRIME = 0x01000193;
 
@@ -104,9 +85,6 @@ public final class Ipsec {
         }
     }
 
-    /** A security association: one direction between two hosts, with one key. */
-    record SecurityAssociation(InetAddress from, InetAddress to, int spi) {}
-
     /**
      * An outbound XFRM policy.
      *
@@ -114,15 +92,17 @@ public final class Ipsec {
      */
     private record Policy(InetAddress from, InetAddress to, int port) {
         static Policy bySourcePorts(Config paths) {
-            InetAddress any = Netlink.address(new byte[paths.local().getAddress().length]);
+            InetAddress any = Xfrm.wildcard(paths.local());
             return new Policy(any, any, paths.port());
         }
 
+        Selector selector() {
+            Ports source = to.isAnyLocalAddress() ? new Ports(SOURCE_PORT_FIRST, SOURCE_PORT_MASK) : Ports.ANY;
+            return new Selector(Xfrm.OUT, UDP, from, source, to, Ports.of(port));
+        }
+
         NetlinkMessage deletion() {
-            return to.isAnyLocalAddress()
-                    ? message(
-                            DELETE_POLICY, selectedBySourcePorts(body(64), this).put(60, (byte) OUT))
-                    : deletePolicy(from, to, port);
+            return to.isAnyLocalAddress() ? Xfrm.deletePolicy(selector()) : deletePolicy(from, to, port);
         }
     }
 
@@ -152,7 +132,7 @@ public final class Ipsec {
             return host.run(() -> {
                 try (Netlink netlink = Netlink.openForXfrm()) {
                     netlink.execute(add(probe, new Key(ByteString.copyFrom(new byte[16]), 0)), "add IPsec state");
-                    netlink.execute(delete(probe), "delete IPsec state");
+                    netlink.execute(Xfrm.delete(probe), "delete IPsec state");
                     return true;
                 }
             });
@@ -169,7 +149,7 @@ public final class Ipsec {
     public void apply(Config wanted, boolean only) throws IOException {
         host.run(() -> {
             try (Netlink netlink = Netlink.openForXfrm()) {
-                Set<SecurityAssociation> before = states(netlink);
+                Set<SecurityAssociation> before = Xfrm.states(netlink, MARK);
                 Set<SecurityAssociation> now = new HashSet<>();
                 Set<Policy> others = policies(netlink);
                 Policy general = Policy.bySourcePorts(wanted);
@@ -190,11 +170,11 @@ public final class Ipsec {
                     return true;
                 }
                 for (Policy each : others) {
-                    deleteIfPresent(netlink, each.deletion());
+                    Xfrm.deleteIfPresent(netlink, each.deletion());
                 }
                 before.removeAll(now);
                 for (SecurityAssociation each : before) {
-                    deleteIfPresent(netlink, delete(each));
+                    Xfrm.deleteIfPresent(netlink, Xfrm.delete(each));
                 }
             }
             return true;
@@ -221,7 +201,7 @@ public final class Ipsec {
     private static List<String> missing(Config wanted) throws IOException {
         try (Netlink netlink = Netlink.openForXfrm()) {
             Set<Policy> policies = policies(netlink);
-            Set<SecurityAssociation> states = states(netlink);
+            Set<SecurityAssociation> states = Xfrm.states(netlink, MARK);
             InetAddress local = wanted.local();
             List<String> missing = new ArrayList<>();
             if (!policies.contains(Policy.bySourcePorts(wanted))) {
@@ -250,28 +230,8 @@ public final class Ipsec {
             Set<SecurityAssociation> now)
             throws IOException {
         now.add(state);
-        if (before.contains(state)) {
-            return;
-        }
-        try {
-            netlink.execute(
-                    add(state, key),
-                    "add IPsec state from " + Subnet.text(state.from()) + " to " + Subnet.text(state.to()));
-        } catch (LinuxException e) {
-            // Another engine on this host may have added the SA. The same SPI implies the same key.
-            if (e.errno() != LinuxException.EEXIST) {
-                throw e;
-            }
-        }
-    }
-
-    private static void deleteIfPresent(Netlink netlink, NetlinkMessage message) throws IOException {
-        try {
-            netlink.execute(message, "delete IPsec state or policy");
-        } catch (LinuxException e) {
-            if (e.errno() != LinuxException.ESRCH && e.errno() != LinuxException.ENOENT) {
-                throw e;
-            }
+        if (!before.contains(state)) {
+            Xfrm.addIfAbsent(netlink, state, add(state, key));
         }
     }
 
@@ -281,7 +241,7 @@ public final class Ipsec {
 
     /** Returns the security parameter index (SPI), which both hosts derive independently. */
     static int spi(InetAddress from, InetAddress to, int tag) {
-        ByteBuffer hashed = ByteBuffer.allocate(2 * ADDRESS_BYTES + 4)
+        ByteBuffer hashed = ByteBuffer.allocate(2 * Xfrm.ADDRESS_BYTES + 4)
                 .put(mapped(from))
                 .putInt(tag)
                 .put(mapped(to));
@@ -294,192 +254,56 @@ public final class Ipsec {
 
     private static byte[] mapped(InetAddress address) {
         byte[] bytes = address.getAddress();
-        byte[] mapped = new byte[ADDRESS_BYTES];
+        byte[] mapped = new byte[Xfrm.ADDRESS_BYTES];
         if (bytes.length == 4) {
             mapped[10] = (byte) 0xff;
             mapped[11] = (byte) 0xff;
         }
-        System.arraycopy(bytes, 0, mapped, ADDRESS_BYTES - bytes.length, bytes.length);
+        System.arraycopy(bytes, 0, mapped, Xfrm.ADDRESS_BYTES - bytes.length, bytes.length);
         return mapped;
     }
 
     // ---- messages
 
-    private static NetlinkMessage message(int type, ByteBuffer body) {
-        byte[] bytes = bytes(body);
-        int[] numbers = new int[bytes.length];
-        for (int i = 0; i < bytes.length; i++) {
-            numbers[i] = bytes[i];
-        }
-        return new NetlinkMessage(type, Netlink.REQUEST | Netlink.ACKNOWLEDGE).bytes(numbers);
-    }
-
-    private static ByteBuffer body(int bytes) {
-        return ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
-    }
-
-    private static byte[] bytes(ByteBuffer body) {
-        byte[] bytes = new byte[body.capacity()];
-        body.get(0, bytes);
-        return bytes;
-    }
-
-    private static void address(ByteBuffer body, int at, InetAddress address) {
-        body.put(at, address.getAddress());
-    }
-
-    private static void bigEndian(ByteBuffer body, int at, int number) {
-        body.put(at, ByteBuffer.allocate(4).putInt(number).array());
-    }
-
-    private static short family(InetAddress address) {
-        return (short) Netlink.family(address.getAddress());
-    }
-
-    /** Writes infinite byte and packet limits for an SA or policy. */
-    private static void unlimited(ByteBuffer body, int at) {
-        for (int i = 0; i < 4; i++) {
-            body.putLong(at + 8 * i, -1);
-        }
-    }
-
-    /** Builds the request that adds a security association (struct xfrm_usersa_info). */
+    /** Builds the request that adds a security association. The SPI is the salt of its key. */
     static NetlinkMessage add(SecurityAssociation state, Key key) {
-        ByteBuffer body = body(STATE_BYTES);
-        address(body, SELECTOR_BYTES, state.to());
-        bigEndian(body, SELECTOR_BYTES + 16, state.spi());
-        body.put(SELECTOR_BYTES + 20, (byte) ESP);
-        address(body, SELECTOR_BYTES + 24, state.from());
-        unlimited(body, SELECTOR_BYTES + 40);
-        body.putInt(STATE_OWNER, MARK);
-        body.putShort(STATE_FAMILY, family(state.to()));
-        ByteBuffer cipher = body(CIPHER_NAME_BYTES + 8 + key.bytes().size() + 4);
-        cipher.put(0, CIPHER.getBytes(StandardCharsets.US_ASCII));
-        cipher.putInt(CIPHER_NAME_BYTES, 8 * (key.bytes().size() + 4));
-        cipher.putInt(CIPHER_NAME_BYTES + 4, CHECK_BITS);
-        cipher.put(CIPHER_NAME_BYTES + 8, key.bytes().toByteArray());
-        bigEndian(cipher, CIPHER_NAME_BYTES + 8 + key.bytes().size(), state.spi());
-        return message(NEW_STATE, body).attribute(ATTRIBUTE_CIPHER, bytes(cipher));
-    }
-
-    static NetlinkMessage delete(SecurityAssociation state) {
-        ByteBuffer body = body(24);
-        address(body, 0, state.to());
-        bigEndian(body, 16, state.spi());
-        body.putShort(20, family(state.to()));
-        body.put(22, (byte) ESP);
-        return message(DELETE_STATE, body);
-    }
-
-    /** Writes a policy's traffic selector (struct xfrm_selector). */
-    private static ByteBuffer selected(ByteBuffer body, InetAddress from, InetAddress to, int port) {
-        byte length = (byte) (8 * to.getAddress().length);
-        address(body, 0, to);
-        address(body, 16, from);
-        bigEndian(body, 32, port << 16 | 0xffff);
-        body.putShort(40, family(to));
-        body.put(42, length);
-        body.put(43, length);
-        body.put(44, (byte) UDP);
-        return body;
-    }
-
-    private static ByteBuffer selectedBySourcePorts(ByteBuffer body, Policy policy) {
-        selected(body, policy.from(), policy.to(), policy.port());
-        bigEndian(body, 36, SOURCE_PORT_FIRST << 16 | SOURCE_PORT_MASK);
-        // No prefixes: any source, any destination.
-        return body.put(42, (byte) 0).put(43, (byte) 0);
+        byte[] salted = ByteBuffer.allocate(key.bytes().size() + 4)
+                .put(key.bytes().toByteArray())
+                .putInt(state.spi())
+                .array();
+        return Xfrm.add(state, MARK).attribute(ATTRIBUTE_CIPHER, Xfrm.algorithm(CIPHER, salted, CHECK_BITS));
     }
 
     /**
-     * Builds the fallback policy, which encrypts with any SA for the destination. Without an SA, the kernel drops the
-     * packet.
+     * Builds the fallback policy, which encrypts with any SA for the destination. Policies that name an SA take
+     * precedence.
      */
     private static NetlinkMessage requireEncryption(Policy policy) {
-        ByteBuffer body = selectedBySourcePorts(body(168), policy);
-        unlimited(body, SELECTOR_BYTES);
-        // The priority: policies that name an SA take precedence.
-        body.putInt(152, 1);
-        body.put(160, (byte) OUT);
-        return message(PUT_POLICY, body)
-                .attribute(ATTRIBUTE_TEMPLATE, template(new SecurityAssociation(policy.from(), policy.to(), 0)));
+        return Xfrm.policy(policy.selector(), 1, new SecurityAssociation(policy.from(), policy.to(), 0), MARK);
     }
 
     private static byte[] mark() {
-        return body(8).putInt(MARK).putInt(-1).array();
+        return ByteBuffer.allocate(8)
+                .order(ByteOrder.nativeOrder())
+                .putInt(MARK)
+                .putInt(-1)
+                .array();
     }
 
-    /** Builds the policy that encrypts marked packets with an SA (struct xfrm_userpolicy_info and xfrm_user_tmpl). */
+    /** Builds the policy that encrypts marked packets with an SA. */
     static NetlinkMessage policy(SecurityAssociation state, int port) {
-        ByteBuffer body = selected(body(168), state.from(), state.to(), port);
-        unlimited(body, SELECTOR_BYTES);
-        body.put(160, (byte) OUT);
-        return message(PUT_POLICY, body)
-                .attribute(ATTRIBUTE_TEMPLATE, template(state))
+        return Xfrm.policy(new Policy(state.from(), state.to(), port).selector(), 0, state, MARK)
                 .attribute(ATTRIBUTE_MARK, mark());
     }
 
-    private static byte[] template(SecurityAssociation state) {
-        ByteBuffer template = body(64);
-        address(template, 0, state.to());
-        bigEndian(template, 16, state.spi());
-        template.put(20, (byte) ESP);
-        template.putShort(24, family(state.to()));
-        address(template, 28, state.from());
-        template.putInt(44, MARK);
-        template.putInt(52, -1).putInt(56, -1).putInt(60, -1);
-        return bytes(template);
-    }
-
     static NetlinkMessage deletePolicy(InetAddress from, InetAddress to, int port) {
-        ByteBuffer body = selected(body(64), from, to, port);
-        body.put(60, (byte) OUT);
-        return message(DELETE_POLICY, body).attribute(ATTRIBUTE_MARK, mark());
-    }
-
-    // ---- kernel state
-
-    /** Whether a notification of this type reports the removal of SAs or policies. */
-    static boolean isRemoval(int type) {
-        return type == DELETE_STATE || type == DELETE_POLICY || type == FLUSH_STATES || type == FLUSH_POLICIES;
-    }
-
-    private static InetAddress address(ByteBuffer body, int at, int family) {
-        byte[] bytes = new byte[ADDRESS_BYTES];
-        body.get(body.position() + at, bytes);
-        return Netlink.address(family == Netlink.family(new byte[4]) ? Arrays.copyOf(bytes, 4) : bytes);
-    }
-
-    private static Set<SecurityAssociation> states(Netlink netlink) throws IOException {
-        Set<SecurityAssociation> states = new HashSet<>();
-        NetlinkMessage all = new NetlinkMessage(GET_STATES, Netlink.REQUEST | Netlink.DUMP);
-        for (ByteBuffer each : netlink.request(all, NEW_STATE)) {
-            int start = each.position();
-            if (each.getInt(start + STATE_OWNER) == MARK) {
-                int family = each.getShort(start + STATE_FAMILY);
-                int number = each.duplicate().getInt(start + SELECTOR_BYTES + 16);
-                states.add(new SecurityAssociation(
-                        address(each, SELECTOR_BYTES + 24, family), address(each, SELECTOR_BYTES, family), number));
-            }
-        }
-        return states;
+        return Xfrm.deletePolicy(new Policy(from, to, port).selector()).attribute(ATTRIBUTE_MARK, mark());
     }
 
     private static Set<Policy> policies(Netlink netlink) throws IOException {
-        Set<Policy> policies = new HashSet<>();
-        NetlinkMessage all = new NetlinkMessage(GET_POLICIES, Netlink.REQUEST | Netlink.DUMP);
-        for (ByteBuffer each : netlink.request(all, NEW_POLICY)) {
-            int family = each.getShort(each.position() + 40);
-            int port = each.duplicate().getShort(each.position() + 32) & 0xffff;
-            Policy policy = new Policy(address(each, 16, family), address(each, 0, family), port);
-            each.position(each.position() + 168);
-            if (Netlink.attributes(each).stream()
-                    .anyMatch(more -> more.type() == ATTRIBUTE_TEMPLATE
-                            && more.value().getInt(more.value().position() + 44) == MARK)) {
-                policies.add(policy);
-            }
-        }
-        return policies;
+        return Xfrm.policies(netlink, MARK).stream()
+                .map(each -> new Policy(each.from(), each.to(), each.toPorts().number()))
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     // ---- nftables rules

@@ -81,7 +81,7 @@ public final class NetlinkMonitor implements AutoCloseable {
             int socket = monitor.subscribe(Netlink.ROUTE, groups, NetlinkMonitor::mayDamageLinks, changed);
             LinuxSockets.listenToAllNamespaces(socket);
             monitor.subscribeIfSupported(Netlink.NETFILTER, NFTABLES, NetlinkMonitor::mayDamageRules, rulesetChanged);
-            monitor.subscribeIfSupported(Netlink.XFRM, IPSEC, each -> Ipsec.isRemoval(each.type()), changed);
+            monitor.subscribeIfSupported(Netlink.XFRM, IPSEC, each -> Xfrm.isRemoval(each.type()), changed);
             return socket;
         });
     }

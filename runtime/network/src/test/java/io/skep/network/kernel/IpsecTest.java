@@ -34,7 +34,7 @@ final class IpsecTest {
     private static final int PORT = 4789;
 
     private static final String SELECTOR = "c0a8380c 0*12 c0a8380b 0*12 12b5ffff 0*4 02002020 11 0*11";
-    private static final String UNLIMITED = "ffffffffffffffff ffffffffffffffff ffffffffffffffff ffffffffffffffff";
+    static final String UNLIMITED = "ffffffffffffffff ffffffffffffffff ffffffffffffffff ffffffffffffffff";
 
     /** Reads bytes as text, where {@code 0*12} stands for twelve zeros. */
     private static byte[] bytes(String text) {
@@ -45,7 +45,7 @@ final class IpsecTest {
         return HexFormat.of().parseHex(all);
     }
 
-    private static void assertSent(NetlinkMessage message, int type, String expected) {
+    static void assertSent(NetlinkMessage message, int type, String expected) {
         byte[] sent = message.finish(1);
         assertThat(sent[4]).isEqualTo((byte) type);
         assertThat(HexFormat.of().formatHex(Arrays.copyOfRange(sent, 16, sent.length)))
@@ -68,10 +68,10 @@ final class IpsecTest {
 
     @Test
     void xfrmMessagesMatchDockerEngine() {
-        Ipsec.SecurityAssociation state = Ipsec.state(ONE, OTHER, KEY);
+        Xfrm.SecurityAssociation state = Ipsec.state(ONE, OTHER, KEY);
         assertSent(
                 Ipsec.add(state, KEY),
-                Ipsec.NEW_STATE,
+                Xfrm.NEW_STATE,
                 "0*56 c0a8380c 0*12 a63a5b4c 32000000 c0a8380b 0*12 " + UNLIMITED
                         + " 0*80 e3c4d000 02000000 0*8"
                         // rfc4106(gcm(aes)), a 160-bit key including the salt, a 64-bit ICV
@@ -79,14 +79,14 @@ final class IpsecTest {
                         + " 000102030405060708090a0b0c0d0e0f a63a5b4c");
         assertSent(
                 Ipsec.policy(state, PORT),
-                Ipsec.PUT_POLICY,
+                Xfrm.PUT_POLICY,
                 SELECTOR + " " + UNLIMITED + " 0*72 01 0*7"
                         + " 44000500 c0a8380c 0*12 a63a5b4c 32000000 02000000 c0a8380b 0*12 e3c4d000 0*4"
                         + " ffffffff ffffffff ffffffff 0c001500 e3c4d000 ffffffff");
-        assertSent(Ipsec.delete(state), Ipsec.DELETE_STATE, "c0a8380c 0*12 a63a5b4c 02003200");
+        assertSent(Xfrm.delete(state), Xfrm.DELETE_STATE, "c0a8380c 0*12 a63a5b4c 02003200");
         assertSent(
                 Ipsec.deletePolicy(ONE, OTHER, PORT),
-                Ipsec.DELETE_POLICY,
+                Xfrm.DELETE_POLICY,
                 SELECTOR + " 0*4 01000000 0c001500 e3c4d000 ffffffff");
     }
 

@@ -4,19 +4,25 @@ import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.model.TaskLimit;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.ReplicaEncryption;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
 import java.util.List;
 
-/** The part of a node's description that only Skep managers read: feature level, task limit, routes and conditions. */
+/** The part of a node's description that only Skep managers read, such as its feature level and conditions. */
 final class HostReport {
+    /** Probed once, because each probe looks like damage to the IPsec state of encrypted networks. */
+    private static final boolean ENCRYPTS_REPLICAS = new ReplicaEncryption(NetworkNamespace.ofProcess()).isSupported();
+
     private HostReport() {}
 
     static NodeDescription.Builder addTo(NodeDescription.Builder description, NodeConditions conditions) {
         return description
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .setTaskLimit(TaskLimit.ofHeap(Runtime.getRuntime().maxMemory()))
+                .setEncryptsReplicas(ENCRYPTS_REPLICAS)
                 .addAllRoutes(HostRoutes.read())
                 .addAllHostAddresses(HostAddresses.read())
                 .addAllConditions(

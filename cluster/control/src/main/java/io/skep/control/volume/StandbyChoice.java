@@ -209,6 +209,8 @@ final class StandbyChoice {
                 next,
                 pair -> pair.setStandbyId(standby.getId())
                         .setManual(manual)
+                        .setEncrypted(owner.getDescription().getEncryptsReplicas()
+                                && standby.getDescription().getEncryptsReplicas())
                         .setPrimaryAddress(owner.getStatus().getAddr())
                         .setStandbyAddress(standby.getStatus().getAddr())
                         .clearImages()

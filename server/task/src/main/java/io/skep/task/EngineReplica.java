@@ -3,6 +3,8 @@ package io.skep.task;
 import io.grpc.Status;
 import io.skep.agent.exec.ReplicaDevice;
 import io.skep.common.EngineException;
+import io.skep.common.ReplicaPorts;
+import io.skep.common.Subnet;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
@@ -12,7 +14,7 @@ import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.KernelFile;
-import io.skep.wire.Peer;
+import io.skep.network.kernel.ReplicaEncryption;
 import io.skep.wire.ReplicaOrder;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -22,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A replica on this host: a DRBD resource, and the engine's volume in its file system. */
 final class EngineReplica implements ReplicaDevice {
@@ -35,17 +38,30 @@ final class EngineReplica implements ReplicaDevice {
     private final DrbdResource resource;
     private final String id;
     private final String name;
-    private final ReplicaOrder order;
     private final Volumes volumes;
     private final Containers containers;
+    private final ReplicaEncryption encryption;
+    private ReplicaOrder order;
 
-    EngineReplica(DrbdResource resource, String name, ReplicaOrder order, Volumes volumes, Containers containers) {
+    EngineReplica(
+            DrbdResource resource,
+            String name,
+            ReplicaOrder order,
+            Volumes volumes,
+            Containers containers,
+            ReplicaEncryption encryption) {
         this.resource = resource;
         this.id = String.valueOf(resource.directory().getFileName());
         this.name = name;
         this.order = order;
         this.volumes = volumes;
         this.containers = containers;
+        this.encryption = encryption;
+    }
+
+    /** Takes a newer order of the same operation. */
+    void update(ReplicaOrder next) {
+        order = next;
     }
 
     DrbdResource resource() {
@@ -74,7 +90,6 @@ final class EngineReplica implements ReplicaDevice {
         Link link = status.isStandalone()
                 ? Link.STANDALONE
                 : status.isConnected() ? Link.CONNECTED : status.isSyncing() ? Link.SYNCING : Link.CONNECTING;
-        String[] peer = resource.peer().split(" ", -1);
         return new Status(
                 link,
                 status.isPrimary(),
@@ -84,8 +99,27 @@ final class EngineReplica implements ReplicaDevice {
                 status.suspended(),
                 known,
                 resource.mayWriteAlone(),
-                link == Link.STANDALONE || peer.length != 3 ? null : new Peer(peer[0], peer[1], peer[2]),
+                link == Link.STANDALONE ? null : peer(link),
                 status.percent());
+    }
+
+    /** Returns null if the connection is not encrypted as ordered, which makes the controller replace it. */
+    private @Nullable Peer peer(Link link) throws IOException {
+        String[] label = resource.peer().split(" ", -1);
+        boolean encrypted = order.getPair().getEncrypted();
+        if (label.length != (encrypted ? 4 : 3)) {
+            return null;
+        }
+        Peer peer = new Peer(label[0], label[1], label[2]);
+        return encrypted && link == Link.CONNECTING && !encryption.isProtected(pair(peer)) ? null : peer;
+    }
+
+    private ReplicaEncryption.Pair pair(Peer peer) {
+        return new ReplicaEncryption.Pair(
+                Subnet.address(peer.localAddress()),
+                Subnet.address(peer.address()),
+                ReplicaPorts.of(order.getPair().getNumber()),
+                order.getPair().getSecret());
     }
 
     private static Disk disk(String state) {
@@ -106,12 +140,16 @@ final class EngineReplica implements ReplicaDevice {
 
     @Override
     public void connect(Peer peer, boolean discard) throws IOException {
-        resource.connect(
-                peer.localAddress(),
-                peer.address(),
-                order.getPair().getSecret(),
-                discard,
-                String.join(" ", peer.nodeId(), peer.localAddress(), peer.address()));
+        String label = String.join(" ", peer.nodeId(), peer.localAddress(), peer.address());
+        int port = ReplicaPorts.of(order.getPair().getNumber());
+        if (order.getPair().getEncrypted()) {
+            encryption.protect(pair(peer));
+            // A replica may be taken down without an order.
+            label += " " + port;
+        } else {
+            encryption.remove(port);
+        }
+        resource.connect(peer.localAddress(), peer.address(), order.getPair().getSecret(), discard, label);
     }
 
     @Override
@@ -191,8 +229,12 @@ final class EngineReplica implements ReplicaDevice {
 
     @Override
     public void down() throws IOException {
+        String[] label = resource.peer().split(" ", -1);
         release();
         resource.down();
+        if (label.length == 4) {
+            encryption.remove(Integer.parseInt(label[3]));
+        }
     }
 
     @Override

@@ -10,6 +10,8 @@ import io.skep.engine.replica.DrbdStatus;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
+import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.ReplicaEncryption;
 import io.skep.wire.ReplicaOrder;
 import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
@@ -46,6 +48,7 @@ final class EngineReplicas {
     private final DrbdHost host;
     private final Supplier<Volumes> volumes;
     private final Supplier<Containers> containers;
+    private final ReplicaEncryption encryption = new ReplicaEncryption(NetworkNamespace.ofProcess());
     private final Map<String, ReentrantLock> locks = new ConcurrentHashMap<>();
     private final Set<Run> runs = ConcurrentHashMap.newKeySet();
     private volatile boolean shuttingDown;
@@ -68,7 +71,8 @@ final class EngineReplicas {
                 operation.getVolumes(0).getName(),
                 operation.getReplica(),
                 volumes.get(),
-                containers.get());
+                containers.get(),
+                encryption);
     }
 
     /** Waits until a replica's earlier operation has ended. The caller unlocks. */
@@ -113,7 +117,13 @@ final class EngineReplicas {
                     locks.computeIfAbsent(String.valueOf(resource.directory().getFileName()), _ -> new ReentrantLock());
             if (lock.tryLock(RETRY_PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    new EngineReplica(resource, "", ReplicaOrder.getDefaultInstance(), volumes.get(), containers.get())
+                    new EngineReplica(
+                                    resource,
+                                    "",
+                                    ReplicaOrder.getDefaultInstance(),
+                                    volumes.get(),
+                                    containers.get(),
+                                    encryption)
                             .down();
                 } finally {
                     lock.unlock();
@@ -208,7 +218,9 @@ final class EngineReplicas {
             long startNanos = System.nanoTime();
             while (!shuttingDown && !cancelled) {
                 news.drainPermits();
-                controller.step(operation.getReplica(), Instant.EPOCH.plusNanos(System.nanoTime() - startNanos));
+                ReplicaOrder order = operation.getReplica();
+                replica.update(order);
+                controller.step(order, Instant.EPOCH.plusNanos(System.nanoTime() - startNanos));
                 var _ = news.tryAcquire(STEP_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
             }
             if (shuttingDown) {

@@ -82,7 +82,7 @@ final class MountLabeler {
         JsonView options = mount.at("VolumeOptions");
         return options.text("DriverConfig", "Name").matches("|local")
                 && options.text("DriverConfig", "Options", "device").isEmpty()
-                && options.text("Labels", SkepLabel.VOLUME.key()).matches("|pinned");
+                && options.text("Labels", SkepLabel.VOLUME.key()).matches("|pinned|replicated");
     }
 
     /** Returns the sources of a service's bind mounts that may hold data, and that a label can list. */

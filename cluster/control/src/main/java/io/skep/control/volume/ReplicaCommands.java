@@ -41,7 +41,11 @@ public final class ReplicaCommands {
         ClusterState state = transaction.state();
         ReplicaPair pair = Replicas.pair(volume);
         boolean standby = pair.getStandbyId().equals(node.getId());
-        if (standby && pair.getState() == State.IN_SYNC && Replicas.isReady(state, volume.getNodeId())) {
+        if (Replicas.isReplicated(volume) && volume.getNodeId().equals(node.getId()) && isWorking(pair)) {
+            // An import ends with this. Its data has reached the standby like any other write.
+            transaction.put(Kind.VOLUME, Replicas.nextGeneration(state, volume, node.getId()));
+            return;
+        } else if (standby && pair.getState() == State.IN_SYNC && Replicas.isReady(state, volume.getNodeId())) {
             throw refusal("volume " + volume.getName() + " is in sync; switch its roles with \"skep volume move "
                     + volume.getName() + " --to " + ShellWords.quote(DisplayFormat.name(node)) + "\"");
         } else if (standby && !isStandbyUsable(volume)) {
@@ -65,6 +69,15 @@ public final class ReplicaCommands {
                         .setEpoch(Math.max(pair.getEpoch(), chosen.getPair().getEpoch()) + 1)
                         .setForce(true));
         transaction.put(Kind.VOLUME, next.build());
+    }
+
+    private static boolean isWorking(ReplicaPair pair) {
+        return pair.getState() != State.RECOVERING
+                && pair.getState() != State.PROMOTING
+                && !pair.getPrimaryOutdated()
+                && !pair.getPrimaryUnavailable()
+                && pair.getPrimaryError().isEmpty()
+                && pair.getStandbyError().isEmpty();
     }
 
     /** Returns whether the standby has a complete copy, current or not. */

@@ -132,7 +132,8 @@ final class VolumeRemoval {
                         .setRemoveCopy(UpdateVolume.RemoveCopy.newBuilder().setNodeId(node.getId())));
                 awaitReplicasDeleted();
                 return;
-            } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())) {
+            } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())
+                    && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
                 throw new ApiException(
                         409,
                         "node " + DisplayFormat.name(node) + " is the standby of volume " + name

@@ -9,8 +9,10 @@ import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.common.ShellWords;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -56,6 +58,7 @@ final class VolumeTransferEndpoints {
                     ? ObjectLookup.find(state, Kind.NODE, clusterProvider.nodeId())
                     : only(holders, name);
         }
+        requireNoIdleReplica(state, name, node);
         return forward(call, node, name + "/import");
     }
 
@@ -64,6 +67,7 @@ final class VolumeTransferEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         requireReplaceable(state, name);
         Node node = ObjectLookup.find(state, Kind.NODE, call.query("node"));
+        requireNoIdleReplica(state, name, node);
         String kept;
         try {
             kept = NodeRequests.send(
@@ -160,6 +164,24 @@ final class VolumeTransferEndpoints {
                     400,
                     "volume " + name + " is the host path " + volume.getHostPath() + " on node "
                             + VolumeRecords.ownerName(state, volume) + "; copy the files there directly");
+        }
+    }
+
+    /** The adoption that ends an import would choose that replica instead of the imported data. */
+    private static void requireNoIdleReplica(ClusterState state, String name, Node node) {
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null
+                && Replicas.isHolder(volume, node.getId())
+                && !(Replicas.isReplicated(volume) && volume.getNodeId().equals(node.getId()))) {
+            String holder = ShellWords.quote(DisplayFormat.name(node));
+            throw new ApiException(
+                    409,
+                    Replicas.pair(volume).getStandbyId().equals(node.getId())
+                            ? "node " + DisplayFormat.name(node) + " is the standby of volume " + name
+                                    + "; import on its primary, or first run \"skep volume move " + name + " --to "
+                                    + holder + "\""
+                            : "node " + DisplayFormat.name(node) + " keeps an earlier replica of volume " + name
+                                    + "; delete that with \"skep volume rm " + name + " --node " + holder + "\"");
         }
     }
 

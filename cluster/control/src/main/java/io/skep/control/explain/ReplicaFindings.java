@@ -37,6 +37,7 @@ public final class ReplicaFindings {
         ReplicaPair pair = replication.getPair();
         String status = ReplicaStatus.describe(state, volume);
         String name = volume.getName();
+        String obstacle = ReplicaStatus.failoverObstacle(state, volume);
         if (!replication.getError().isEmpty()) {
             findings.add(finding(
                     Severity.WARNING,
@@ -56,11 +57,12 @@ public final class ReplicaFindings {
                     new Hint("until the standby is in sync, the volume would not survive its node", "skep volume ls")));
         } else if (!pair.getPrimaryError().isEmpty() || !pair.getStandbyError().isEmpty()) {
             findings.add(finding(Severity.WARNING, volume, status));
-        } else if (!pair.getObstacle().isEmpty() && !VolumeRecords.isReserved(volume)) {
+        } else if (!obstacle.isEmpty() && !VolumeRecords.isReserved(volume)) {
+            // A cluster that is too small for a failover is no fault.
             findings.add(finding(
-                    pair.getManual() ? Severity.NOTICE : Severity.WARNING,
+                    pair.getManual() || pair.getObstacle().isEmpty() ? Severity.NOTICE : Severity.WARNING,
                     volume,
-                    "would not fail over by itself: " + pair.getObstacle(),
+                    "would not fail over by itself: " + obstacle,
                     new Hint("see what the loss of each node would do", "skep node preview-loss")));
         }
     }

@@ -30,7 +30,7 @@ final class Failover {
     static @Nullable String obstacle(ClusterState state, VolumeGroup group, MoveTargetCheck check) {
         for (VolumeRecord volume : group.volumes()) {
             if (!Replicas.isReplicated(volume) || Replicas.isConverting(volume)) {
-                return "its tasks also mount volume " + volume.getName() + ", which is not replicated";
+                return "its tasks also mount " + unreplicated(volume);
             }
         }
         String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
@@ -46,13 +46,23 @@ final class Failover {
                     || !pair.getStandbyId().equals(standbyId)) {
                 return "volume " + volume.getName() + " has no standby that is in sync";
             } else if (pair.getManual() && !pair.getPrimaryOutdated()) {
-                return "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the primary may write"
-                        + " without it; an automatic failover needs three managers, or a standby that is no manager";
+                return "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the volume survives"
+                        + " the loss of that node, but not of its primary; an automatic failover needs three managers, or a standby that is no manager";
             } else if (VolumeRecords.isReserved(volume)) {
                 return "a safe update of " + StackUpdates.title(volume.getUpdatingStack()) + " is in progress";
             }
         }
         return null;
+    }
+
+    private static String unreplicated(VolumeRecord volume) {
+        if (!volume.getHostPath().isEmpty()) {
+            return "the host path " + volume.getHostPath() + "; keep that data in a replicated volume";
+        }
+        return "volume " + volume.getName() + ", which is not replicated"
+                + (volume.getReplication().getWanted()
+                        ? " yet"
+                        : "; run \"skep volume replicate " + volume.getName() + "\"");
     }
 
     /** Begins, completes or gives up the failover of a group, and records what stands in its way. */

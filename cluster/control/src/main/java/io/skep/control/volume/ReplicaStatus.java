@@ -5,6 +5,8 @@ import io.skep.common.ShellWords;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.VolumeRecord;
@@ -67,6 +69,21 @@ public final class ReplicaStatus {
         return Replicas.isReady(state, pair.getStandbyId())
                 ? "waiting for standby " + standby + " to connect on TCP port " + ReplicaPorts.of(pair.getNumber())
                 : "standby " + standby + " is down";
+    }
+
+    /** Returns why a volume would not fail over if its primary's node were lost, or the empty string. */
+    public static String failoverObstacle(ClusterState state, VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        Node owner = state.nodes().get(volume.getNodeId());
+        if (!pair.getObstacle().isEmpty()
+                || pair.getStandbyId().isEmpty()
+                || owner == null
+                || !StandbyChoice.isNeededForQuorum(state, owner)) {
+            return pair.getObstacle();
+        }
+        return "its node " + DisplayFormat.name(owner) + " is needed for the quorum, so the standby takes over only"
+                + " after you have recovered the cluster; an automatic failover needs three managers, or both replicas"
+                + " on workers";
     }
 
     /** Returns why no task may start on a replicated volume, or null. */

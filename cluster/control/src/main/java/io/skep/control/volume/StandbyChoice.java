@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives the replicated volumes of a group one standby that can run their tasks, and replaces one that stays away. */
 final class StandbyChoice {
-    /** Covers a reboot or maintenance, after which only the differences are copied. */
+    /**
+     * Covers a reboot or maintenance, after which only the differences are copied. It applies to a drain too: a drained
+     * standby still gets every write, whereas its replacement would be useless until it has copied everything.
+     */
     static final Duration ABSENCE_MAX = Duration.ofMinutes(30);
 
     private final ClusterState state;
@@ -78,6 +81,10 @@ final class StandbyChoice {
                             .setObstacle(DisplayFormat.name(standby) + ": " + pair.getStandbyError()));
         }
         boolean fit = pair.getStandbyError().isEmpty() && unfit(state, group, standby, check) == null;
+        if (!fit && !hasCopy(volume) && hasPredecessorReturned(volume)) {
+            // That node can become the standby again only while there is none.
+            return Replicas.withoutStandby(volume, Action.DELETE, now);
+        }
         return fit != pair.hasStandbyUnfitSince()
                 ? volume
                 : Replicas.with(volume, next -> {
@@ -87,6 +94,13 @@ final class StandbyChoice {
                         next.setStandbyUnfitSince(ProtoTimes.timestamp(now));
                     }
                 });
+    }
+
+    private boolean hasPredecessorReturned(VolumeRecord volume) {
+        return volume.getReplication().getRetiredList().stream()
+                .filter(replica -> replica.getAction() == Action.REPLACED)
+                .flatMap(replica -> Stream.ofNullable(state.nodes().get(replica.getNodeId())))
+                .anyMatch(node -> unfit(state, group, node, check) == null);
     }
 
     private static boolean hasCopy(VolumeRecord volume) {
@@ -177,11 +191,14 @@ final class StandbyChoice {
             return "it is down";
         } else if (node.getSpec().getAvailability() != NodeSpec.Availability.ACTIVE) {
             return VolumeGroup.isDrained(node) ? "it is drained" : "it is paused";
+        } else if (group.tasks().isEmpty()) {
+            // A service that is global, or scaled to 0, still has its constraints.
+            return RestoreTarget.exclusion(state, group.volumes().getFirst().getName(), node);
         }
         return check.rejection(state, group.tasks(), node);
     }
 
-    private static boolean isNeededForQuorum(ClusterState state, Node node) {
+    static boolean isNeededForQuorum(ClusterState state, Node node) {
         return node.getRole() == NodeRole.MANAGER
                 && state.nodes().values().stream()
                                 .filter(each -> each.getRole() == NodeRole.MANAGER)

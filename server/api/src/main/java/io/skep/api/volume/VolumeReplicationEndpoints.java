@@ -60,7 +60,7 @@ final class VolumeReplicationEndpoints {
                         : installing ? "reverting" : "off");
         out.text("Message", ReplicaStatus.describe(state, volume));
         out.textOrOmit("Error", replication.getError());
-        out.textOrOmit("Obstacle", pair.getObstacle());
+        out.textOrOmit("Obstacle", ReplicaStatus.failoverObstacle(state, volume));
         out.text("Primary", VolumeRecords.ownerName(state, volume));
         out.text("Standby", VolumeRecords.nodeName(state, pair.getStandbyId()));
         out.text("StandbyID", pair.getStandbyId());

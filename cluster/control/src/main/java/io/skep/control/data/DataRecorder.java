@@ -83,6 +83,10 @@ public final class DataRecorder implements Loop {
         } else if (event.before() instanceof VolumeRecord before && event.after() instanceof VolumeRecord after) {
             if (before.getRenamedTo().isEmpty() && !after.getRenamedTo().isEmpty()) {
                 turn.renamedVolumes.add(after);
+            } else if (!before.getReplication().getRemoving()
+                    && after.getReplication().getRemoving()) {
+                // The record stays until the last node has deleted its replica.
+                turn.removedVolumes.add(before);
             }
         } else if (event.after() == null && event.kind() == Kind.NODE) {
             turn.removedNodeIds.add(event.id());
@@ -205,7 +209,9 @@ public final class DataRecorder implements Loop {
 
     /** The volume was deleted or declared ephemeral. A copy that its record did not know is still there. */
     private static void forget(Transaction transaction, VolumeRecord volume) {
-        if (volume.getHostPath().isEmpty() && transaction.state().volumes().get(volume.getName()) == null) {
+        VolumeRecord left = transaction.state().volumes().get(volume.getName());
+        if (volume.getHostPath().isEmpty()
+                && (left == null || left.getReplication().getRemoving())) {
             DataRecords.forget(
                     transaction,
                     volume.getName(),

@@ -132,7 +132,7 @@ final class LostNodeRestore {
             if (found.size() == 1) {
                 replacedIds.add(lost.id());
                 copyLabels(lost, found.getFirst().id());
-                owned.forEach(volume -> restore(volume, lost, found.getFirst()));
+                owned.forEach(volume -> restore(volume, lost, found.getFirst(), nodes));
             } else {
                 awaited.add(found.isEmpty() ? wanted : "a single node named " + wanted);
             }
@@ -173,7 +173,7 @@ final class LostNodeRestore {
         }
     }
 
-    private void restore(JsonView volume, Member lost, Member node) {
+    private void restore(JsonView volume, Member lost, Member node, List<Member> nodes) {
         String name = text(volume, "Name");
         List<String> hostPath = List.of(text(volume, "HostPath"), lost.id(), node.id());
         try {
@@ -182,6 +182,14 @@ final class LostNodeRestore {
                 var _ = daemon.api().post(path + "/adopt", Map.of("Node", node.id()));
                 say("Volume " + name + " uses the same restored path.");
                 return;
+            }
+            for (Member standby : nodes) {
+                if (standby.isReady() && standby.id().equals(volume.text("Replication", "StandbyID"))) {
+                    throw new IOException("its standby " + standby.name()
+                            + " has a replica, which may be newer than the backup; use it with \"skep volume adopt "
+                            + name + " --node " + standby.name() + "\", or run \"skep volume restore " + name
+                            + " --to " + node.name() + "\"");
+                }
             }
             if (daemon.api().get(path + "/restore?node=" + node.id()).flag("HasCopy")) {
                 throw new IOException("node " + node.name()

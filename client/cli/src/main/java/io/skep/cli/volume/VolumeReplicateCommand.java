@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.compose.spec.StackModel;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "replicate",
         description = {
-            "Keep a second, synchronous copy of pinned volumes, so that their tasks survive the loss of their node.",
+            "Keep a synchronous copy of pinned volumes on a second node, which takes over if theirs is lost.",
             "The data is copied while the tasks run, and they stop only for the last changes. The command returns when"
                     + " the standby is in sync. The work continues if it is interrupted; repeat it to follow again."
         },
@@ -104,12 +105,15 @@ final class VolumeReplicateCommand implements Callable<Integer> {
     }
 
     private List<String> volumesOfStack() throws IOException {
+        List<String> services = daemon.api().list("/services").stream()
+                .filter(service ->
+                        service.text("Spec", "Labels", StackModel.NAMESPACE).equals(stack))
+                .map(service -> service.text("Spec", "Name"))
+                .toList();
         List<String> found = daemon.api().get(VolumeCommand.PATH).list("Volumes").stream()
                 .filter(volume -> volume.text("Kind").equals("pinned")
                         && volume.text("HostPath").isEmpty()
-                        && (volume.text("Stack").equals(stack)
-                                || volume.strings("Services").stream().anyMatch(name -> name.startsWith(stack + "_")))
-                        && !volume.list("Services").isEmpty())
+                        && volume.strings("Services").stream().anyMatch(services::contains))
                 .map(volume -> volume.text("Name"))
                 .toList();
         if (found.isEmpty()) {

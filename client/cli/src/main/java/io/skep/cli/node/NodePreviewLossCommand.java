@@ -5,6 +5,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
@@ -45,16 +46,17 @@ final class NodePreviewLossCommand implements Callable<Integer> {
             terminal.printJson(preview);
             return CommandLine.ExitCode.OK;
         }
+        JsonView usage = daemon.api().get("/skep/usage?tasks=1");
         String separator = "";
         for (JsonView each : preview.list("Nodes")) {
             terminal.out().println(separator + "Without " + JsonFields.text(each, "Node") + ":");
-            print(each, preview);
+            print(each, preview, usage);
             separator = "\n";
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private void print(JsonView loss, JsonView preview) {
+    private void print(JsonView loss, JsonView preview, JsonView usage) {
         String address = JsonFields.text(preview, "FloatingAddress");
         if (!loss.flag("KeepsQuorum")) {
             terminal.out()
@@ -63,9 +65,12 @@ final class NodePreviewLossCommand implements Callable<Integer> {
         }
         if (address.isEmpty()) {
             terminal.out().println("  Clients that use its address lose the cluster. Set a floating address.");
-        } else if (!loss.flag("KeepsQuorum")) {
-            terminal.out().println("  The floating address " + address + " needs a quorum to move.");
+        } else if (loss.flag("KeepsAddress")) {
+            terminal.out().println("  The floating address " + address + " stays reachable.");
+        } else {
+            terminal.out().println("  No manager is left to hold the floating address " + address + ".");
         }
+        printMemory(loss.text("NodeID"), usage);
         List<List<String>> rows = new ArrayList<>(List.of(List.of("SERVICE", "OUTCOME", "DETAIL", "TO CHANGE THAT")));
         for (JsonView service : loss.list("Services")) {
             rows.add(List.of(
@@ -78,6 +83,23 @@ final class NodePreviewLossCommand implements Callable<Integer> {
             terminal.out().println("  It runs no tasks.");
         } else {
             TextTable.lines(rows).forEach(line -> terminal.out().println("  " + line));
+        }
+    }
+
+    /** The outcomes count only reservations, which most services do not have. */
+    private void printMemory(String nodeId, JsonView usage) {
+        long used = usage.list("Tasks").stream()
+                .filter(task -> task.text("NodeID").equals(nodeId))
+                .mapToLong(task -> task.number("MemoryBytes"))
+                .sum();
+        long spare = usage.list("Nodes").stream()
+                .filter(other -> !other.text("ID").equals(nodeId))
+                .mapToLong(other -> other.number("Host", "MemoryBytes") - other.number("Host", "MemoryUsedBytes"))
+                .sum();
+        if (used > 0) {
+            terminal.out()
+                    .println("  Its tasks use " + ByteSizes.format(used) + " of memory, and the other nodes have "
+                            + (used > spare ? "only " : "") + ByteSizes.format(spare) + " to spare.");
         }
     }
 }

@@ -1,7 +1,10 @@
 package io.skep.control.balance;
 
 import io.skep.control.balance.DrainPreview.TaskOutcome;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumePlacement;
@@ -9,15 +12,18 @@ import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.BinaryOperator;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +31,10 @@ import org.jspecify.annotations.Nullable;
  * What the sudden loss of one node would do. Backs {@code skep node preview-loss}.
  *
  * @param keepsQuorum whether enough managers would be left to replace its tasks
- * @param services those with tasks on the node, the worst outcome first
+ * @param keepsAddress whether a manager would be left to hold the floating address, which needs no quorum
+ * @param services those with tasks or standby replicas on the node, the worst outcome first
  */
-public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
+public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<ServiceOutcome> services) {
     /** The worst first. */
     public enum Outcome {
         WAITS,
@@ -43,26 +50,51 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
         List<Node> managers = state.nodes().values().stream()
                 .filter(each -> each.getRole() == NodeRole.MANAGER)
                 .toList();
-        long left = managers.stream()
+        List<Node> left = managers.stream()
                 .filter(each ->
                         !each.getId().equals(node.getId()) && each.getStatus().getState() == NodeStatus.State.READY)
-                .count();
-        boolean quorum = left > managers.size() / 2;
-        Map<String, ServiceOutcome> worst = new TreeMap<>();
+                .toList();
+        boolean quorum = left.size() > managers.size() / 2;
+        boolean address = !Lookups.requireCluster(state).getFloatingAddress().isEmpty()
+                && left.stream()
+                        .anyMatch(each -> each.getSpec().getAvailability() != NodeSpec.Availability.DRAIN
+                                && Nodes.withoutExecutor(each).isEmpty());
+        List<ServiceOutcome> outcomes = new ArrayList<>();
+        Map<String, List<Task>> takenOver = new HashMap<>();
         // A drain places the tasks as a loss does, with the resources that the earlier ones have taken.
         for (TaskOutcome drained : DrainPreviewer.preview(state, node, now).tasks()) {
-            ServiceOutcome outcome = outcome(state, drained, quorum);
-            worst.merge(
-                    outcome.service(), outcome, BinaryOperator.minBy(Comparator.comparing(ServiceOutcome::outcome)));
+            outcomes.add(outcome(state, drained, quorum, takenOver));
         }
-        return new LossPreview(
-                quorum,
-                worst.values().stream()
-                        .sorted(Comparator.comparing(ServiceOutcome::outcome))
-                        .toList());
+        for (VolumeRecord volume : state.volumes().values()) {
+            if (Replicas.pair(volume).getStandbyId().equals(node.getId())) {
+                VolumeRecords.activeTasks(state, volume.getName())
+                        .forEach(task -> outcomes.add(withoutStandby(task, volume, quorum)));
+            }
+        }
+        Set<String> listed = new HashSet<>();
+        outcomes.sort(Comparator.comparing(ServiceOutcome::outcome).thenComparing(ServiceOutcome::service));
+        outcomes.removeIf(outcome -> !listed.add(outcome.service()));
+        return new LossPreview(quorum, address, List.copyOf(outcomes));
     }
 
-    private static ServiceOutcome outcome(ClusterState state, TaskOutcome drained, boolean quorum) {
+    private static ServiceOutcome withoutStandby(Task task, VolumeRecord volume, boolean quorum) {
+        String service = task.getServiceAnnotations().getName();
+        String subject = "volume " + volume.getName() + " loses its standby";
+        if (!Replicas.isInSync(volume) || Replicas.pair(volume).getManual()) {
+            return new ServiceOutcome(service, Outcome.STAYS_UP, subject, "");
+        }
+        return quorum
+                ? new ServiceOutcome(service, Outcome.STAYS_UP, subject + "; writes stall for some seconds", "")
+                : new ServiceOutcome(
+                        service,
+                        Outcome.WAITS,
+                        subject + ", and writes stall without a quorum",
+                        "bring back the managers that are down");
+    }
+
+    /** @param takenOver by standby, the tasks that it has been given so far */
+    private static ServiceOutcome outcome(
+            ClusterState state, TaskOutcome drained, boolean quorum, Map<String, List<Task>> takenOver) {
         Task task = drained.task();
         String service = task.getServiceAnnotations().getName();
         long others = state.tasksOfService(task.getServiceId()).stream()
@@ -88,9 +120,8 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
         if (!quorum) {
             return new ServiceOutcome(service, Outcome.WAITS, "the cluster would have no quorum", "run three managers");
         } else if (!volumes.isEmpty()) {
-            String standby = VolumeRecords.nodeName(
-                    state, Replicas.pair(volumes.getFirst()).getStandbyId());
-            return new ServiceOutcome(service, Outcome.RETURNS, "on " + standby + ", with its data", "");
+            String standbyId = Replicas.pair(volumes.getFirst()).getStandbyId();
+            return onStandby(state, task, standbyId, takenOver.computeIfAbsent(standbyId, _ -> new ArrayList<>()));
         } else if (drained.targetId().isEmpty()) {
             return new ServiceOutcome(service, Outcome.WAITS, drained.reason(), "");
         }
@@ -106,6 +137,21 @@ public record LossPreview(boolean keepsQuorum, List<ServiceOutcome> services) {
                         target + ", but " + data.name() + " stays behind",
                         "keep the data in a replicated volume"))
                 .orElseGet(() -> new ServiceOutcome(service, Outcome.RETURNS, target, "a second replica keeps it up"));
+    }
+
+    /** A standby is chosen for one group of volumes, and may lack the room for several at once. */
+    private static ServiceOutcome onStandby(ClusterState state, Task task, String standbyId, List<Task> takenOver) {
+        String service = task.getServiceAnnotations().getName();
+        String name = VolumeRecords.nodeName(state, standbyId);
+        Node standby = state.nodes().get(standbyId);
+        takenOver.add(task);
+        String rejection = standby == null ? "it was removed" : NodeFit.rejection(state, takenOver, standby);
+        if (rejection == null) {
+            return new ServiceOutcome(service, Outcome.RETURNS, "on " + name + ", with its data", "");
+        }
+        takenOver.removeLast();
+        return new ServiceOutcome(
+                service, Outcome.WAITS, "standby " + name + ": " + rejection, "make room on " + name);
     }
 
     private static @Nullable ServiceOutcome waitsFor(ClusterState state, String service, VolumeRecord volume) {

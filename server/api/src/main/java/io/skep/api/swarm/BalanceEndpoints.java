@@ -178,7 +178,9 @@ public final class BalanceEndpoints {
             out.array("Nodes", nodes, (item, node) -> {
                 LossPreview preview = LossPreview.of(state, node, Instant.now());
                 item.text("Node", DisplayFormat.name(node));
+                item.text("NodeID", node.getId());
                 item.flag("KeepsQuorum", preview.keepsQuorum());
+                item.flag("KeepsAddress", preview.keepsAddress());
                 item.array("Services", preview.services(), (row, outcome) -> {
                     row.text("Service", outcome.service());
                     row.text("Outcome", word(outcome.outcome()));

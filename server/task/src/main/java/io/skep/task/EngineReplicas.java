@@ -243,13 +243,14 @@ final class EngineReplicas {
         }
 
         private void retire(EngineReplica replica, Role role) throws IOException {
-            replica.down();
             Path copy = ReplicaConverter.exported(
                     replica.resource(), operation.getReplica().getPair());
             String name = operation.getVolumes(0).getName();
             if (role == Role.INSTALL && Files.exists(copy)) {
                 volumes.get().replicas().install(name, operation.getReplica().getLabelsMap(), copy);
             }
+            // In this order, a task never finds the volume missing.
+            replica.down();
             if (role == Role.INSTALL && volumes.get().find(name) == null) {
                 throw new IOException("the copy of its replica is missing, so the replica stays");
             } else if (role == Role.INSTALL || role == Role.DELETE) {

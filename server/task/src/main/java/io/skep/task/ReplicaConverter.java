@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import java.time.Duration;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.replica.DrbdResource;
@@ -26,6 +27,8 @@ import java.util.concurrent.locks.Lock;
  * result.
  */
 final class ReplicaConverter implements VolumeWorker {
+    private static final Duration MOUNT_POLL = Duration.ofMillis(500);
+
     private final VolumeOperation operation;
     private final EngineReplicas replicas;
     private final VolumePasses passes;
@@ -95,7 +98,7 @@ final class ReplicaConverter implements VolumeWorker {
         if (Files.exists(exported(resource, pair))) {
             return;
         }
-        var _ = passes.requireVolumes();
+        awaitMount();
         Path staging = resource.directory().resolve("export");
         AtomicFiles.deleteTree(staging);
         try {
@@ -105,6 +108,21 @@ final class ReplicaConverter implements VolumeWorker {
             DiskSync.directory(resource.directory());
         } finally {
             AtomicFiles.deleteTree(staging);
+        }
+    }
+
+    /** After a boot, the replica's other operation has yet to mount it. */
+    private void awaitMount() throws IOException, TaskFailure, InterruptedException {
+        while (true) {
+            try {
+                var _ = passes.requireVolumes();
+                return;
+            } catch (TaskFailure e) {
+                if (!e.isWaiting()) {
+                    throw e;
+                }
+            }
+            Thread.sleep(MOUNT_POLL);
         }
     }
 

@@ -29,7 +29,7 @@ public final class ReplicaController {
 
     private static final Duration CONNECT_PERIOD = Duration.ofSeconds(2);
     private static final Duration ATTACH_PERIOD = Duration.ofSeconds(30);
-    private static final Duration GROW_PERIOD = Duration.ofSeconds(2);
+    private static final Duration GROW_PERIOD = Duration.ofSeconds(1);
     private static final int PERCENT_STEP = 10;
 
     /** Sends a report, and waits a limited time for the leader's response. */
@@ -66,6 +66,10 @@ public final class ReplicaController {
     /** Makes one pass. The role of the orders never changes. */
     public void step(ReplicaOrder order, Instant time) {
         boolean primary = order.getRole() == ReplicaOrder.Role.PRIMARY;
+        if (order.getPair().getSizeBytes() > pair.getSizeBytes()) {
+            // A fast writer is using up the rest.
+            growAt = Instant.MIN;
+        }
         pair = order.getPair();
         now = time;
         try {

@@ -230,14 +230,18 @@ public final class VolumePlacement {
         return null;
     }
 
-    /** A writer on a node that is down may still run, but only on the copy there. */
+    /**
+     * A writer on a node that is down may still run, but only on the copy there. A former primary can write nothing, and
+     * may have shut down without reporting its tasks.
+     */
     private boolean isOutgoingWriter(VolumeRecord volume, Task other, String nodeId) {
         VolumeClaim claim = VolumeRecords.claim(other, volume.getName());
         return claim != null
                 && claim.getWriter()
                 && !TaskStates.isTerminal(other)
                 && (!TaskStates.isDesired(other) || !VolumeRecords.isCurrent(volume, other) || isOfSameSlot(other))
-                && (other.getNodeId().equals(nodeId) || !TaskStates.isStopped(state, other));
+                && (other.getNodeId().equals(nodeId)
+                        || !(Replicas.isReplicated(volume) || TaskStates.isStopped(state, other)));
     }
 
     private boolean isOfSameSlot(Task other) {

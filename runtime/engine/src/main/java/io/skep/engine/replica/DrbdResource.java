@@ -104,7 +104,7 @@ public final class DrbdResource {
         }
         editMetadata("apply-al");
         if (Files.exists(directory.resolve(FAILED))) {
-            editMetadata("outdate");
+            outdate();
             AtomicFiles.delete(directory.resolve(FAILED));
         }
         setup(
@@ -122,8 +122,19 @@ public final class DrbdResource {
         setup("disk-options", minor, "--on-io-error=call-local-io-error");
     }
 
+    /** An inconsistent replica cannot be marked, and DRBD does not promote it either. */
+    private void outdate() throws IOException {
+        if (!metadataCommand("dstate").contains("Inconsistent")) {
+            editMetadata("outdate");
+        }
+    }
+
     private void editMetadata(String command) throws IOException {
-        var _ = Programs.run("drbdmeta", "--force", minor, "v08", metadata.attach(), "flex-external", command);
+        var _ = metadataCommand(command);
+    }
+
+    private String metadataCommand(String command) throws IOException {
+        return Programs.run("drbdmeta", "--force", minor, "v08", metadata.attach(), "flex-external", command);
     }
 
     /** Extends the files. The metadata has a bit for each block of 4 KiB. */

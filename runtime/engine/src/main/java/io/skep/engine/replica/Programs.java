@@ -47,6 +47,8 @@ final class Programs {
                         .toList())
                 .redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");
+        // drbdmeta runs drbdsetup.
+        builder.environment().merge("PATH", "/usr/sbin:/sbin", (path, system) -> path + ":" + system);
         Process process = builder.start();
         process.getOutputStream().close();
         return process;

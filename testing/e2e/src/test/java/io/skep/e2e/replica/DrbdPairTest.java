@@ -23,6 +23,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 @EnabledOnOs(architectures = "amd64", disabledReason = "User-Mode Linux runs only on x64")
 final class DrbdPairTest {
     private static final String DATA = "/var/lib/replicas/v/.mount";
+    private static final String IMAGE = "/var/lib/replicas/v/data.img";
     private static final String IN_SYNC = "Connected Primary UpToDate/UpToDate mounted";
 
     /** Prints the number of each row once it is on the disk. */
@@ -64,6 +65,7 @@ final class DrbdPairTest {
             second.repeat("status", IN_SYNC);
             second.run("forbid");
             grow(lab, second, first);
+            breakDisk(lab, second, first);
             fence(lab, second, first);
             assertThat(lab.console(1) + lab.console(2)).doesNotContain("Split-Brain");
         }
@@ -73,6 +75,19 @@ final class DrbdPairTest {
         standby.run("allocate");
         primary.run("allocate", "grow");
         Await.untilSucceeds(() -> lab.shell(primary.number, "fallocate -l 30M " + DATA + "/large"));
+    }
+
+    /** DRBD lets the primary continue without asking, so the standby must remember that it is outdated. */
+    private static void breakDisk(UmlLab lab, Guest primary, Guest standby) {
+        lab.shell(standby.number, "chattr +i " + IMAGE).expect();
+        lab.shell(primary.number, "echo more >>" + DATA + "/rows; sync").expect();
+        standby.repeat("status", "Connected Secondary Diskless/UpToDate");
+        lab.shell(standby.number, "chattr -i " + IMAGE).expect();
+        standby.run("down", "attach", "permit");
+        assertThat(standby.answer("promote")).startsWith("error:");
+        standby.run("forbid", "connect as standby");
+        primary.run("disconnect", "connect");
+        primary.repeat("status", IN_SYNC);
     }
 
     /** A primary that is cut off completes no write, and can be taken down nevertheless. */

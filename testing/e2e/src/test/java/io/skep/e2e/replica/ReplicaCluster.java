@@ -20,9 +20,8 @@ final class ReplicaCluster implements AutoCloseable {
     static final String STACK = "ledger";
     static final List<Integer> GUESTS = List.of(1, 2, 3);
     static final Duration SETTLED = Duration.ofMinutes(6);
-
-    private static final Path DATA = UmlLab.HOME.resolve("testing/e2e/src/test/data/replica");
-    private static final Path PROGRAMS = UmlLab.CACHE.resolve("replica-programs");
+    static final Path DATA = UmlLab.HOME.resolve("testing/e2e/src/test/data/replica");
+    static final Path PROGRAMS = UmlLab.CACHE.resolve("replica-programs");
 
     final UmlLab lab;
     final List<Database> databases;
@@ -168,13 +167,6 @@ final class ReplicaCluster implements AutoCloseable {
 
     Pair awaitSync(String volume) {
         return Await.untilMatches(volume + " is in sync", SETTLED, () -> pair(1, volume), Pair::isInSync);
-    }
-
-    /** Returns a shell expression for the directory of a database's replica on a guest. */
-    String replicaDirectory(String volume, int primary) {
-        String data = docker(primary, "volume inspect --format {{.Mountpoint}} " + volume)
-                .expect();
-        return data.substring(0, data.indexOf("/.mount/"));
     }
 
     String logs() {

@@ -1,4 +1,4 @@
-/** Replicated volumes on real kernels, with the campaign and the benchmark of {@code bin/replica-faults}. */
+/** Replicated volumes on real kernels, with their fault campaign and their benchmark. */
 @NullMarked
 package io.skep.e2e.replica;
 

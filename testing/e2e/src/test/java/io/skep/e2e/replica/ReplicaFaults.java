@@ -1,7 +1,6 @@
 package io.skep.e2e.replica;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.Shell;
 import io.skep.e2e.lab.UmlLab;
 import io.skep.e2e.replica.ReplicaCluster.Pair;
 import java.util.List;
@@ -161,21 +160,24 @@ final class ReplicaFaults {
                   head -c 12M /dev/zero >$data/lag; sync $data/lag; rm $data/lag
                 done
                 """).expect();
-        // The slow rate ends with the next attach, or with restoreResyncRate.
-        setResyncRate(pair.standby(), "250k");
+        setResyncRate("250k");
         reconnect.run();
         Await.untilSucceeds(() -> lab.shell(pair.standby(), "grep -q SyncTarget /proc/drbd"));
     }
 
     void restoreResyncRate() {
-        ReplicaCluster.GUESTS.forEach(guest -> setResyncRate(guest, "40M"));
+        setResyncRate("40M");
     }
 
-    private void setResyncRate(int guest, String rate) {
-        Shell.Result _ = lab.shell(
-                guest,
-                "for minor in $(grep -oP '^ *\\K[0-9]+(?=: cs:)' /proc/drbd); do"
-                        + " drbdsetup-84 disk-options $minor --resync-rate=" + rate + " || true; done");
+    /** Each node takes the rate of its peer when they connect. A replica without a disk has none. */
+    private void setResyncRate(String rate) {
+        for (int guest : ReplicaCluster.GUESTS) {
+            lab.shell(
+                            guest,
+                            "for minor in $(grep -oP '^ *\\K[0-9]+(?=: cs:)' /proc/drbd); do"
+                                    + " drbdsetup-84 disk-options $minor --resync-rate=" + rate + " || true; done")
+                    .expect();
+        }
     }
 
     private static void each(int[] guests, IntConsumer action) {

@@ -117,7 +117,7 @@ public final class ReplicaData {
             Path copy = copy(staged, staging);
             String kept = VolumeStaging.isEmpty(data) ? "" : volumes.staging().keptName(volume.getName());
             if (!kept.isEmpty()) {
-                copyOut(data, () -> createEmpty(kept));
+                copyOut(volume, data, () -> createEmpty(kept));
             }
             lastCheck.run();
             PathExchange.exchange(data, copy);
@@ -163,7 +163,7 @@ public final class ReplicaData {
 
     /** Moves a directory of a replica to the host's disk. After a crash, it is in at least one of the two places. */
     void moveOut(Volume volume, Path source, Target target) throws IOException {
-        copyOut(source, target);
+        copyOut(volume, source, target);
         Path staging = openStaging(volume);
         Files.move(source, staging.resolve("moved"), StandardCopyOption.ATOMIC_MOVE);
         DiskSync.directory(home(volume));
@@ -171,8 +171,8 @@ public final class ReplicaData {
     }
 
     /** The target is created last, so that a failure leaves no empty volume. */
-    private void copyOut(Path source, Target target) throws IOException {
-        Path staging = volumes.staging().openImport("replica " + source);
+    private void copyOut(Volume volume, Path source, Target target) throws IOException {
+        Path staging = volumes.staging().openImport("replica-" + idOf(volume));
         try {
             AtomicFiles.deleteTree(staging);
             Path copy = copy(source, Files.createDirectory(staging));

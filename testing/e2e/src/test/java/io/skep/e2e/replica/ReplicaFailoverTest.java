@@ -49,6 +49,13 @@ final class ReplicaFailoverTest {
                         .expect();
                 assertThat(writer.awaitWrites()).isEqualTo(first);
 
+                assertThat(cluster.deploy(standby, "pinned", "bad", "--safe").status())
+                        .isEqualTo(1);
+                writer.verify();
+                assertThat(cluster.skep(standby, "volume ls").expect()).contains(VOLUME + ".failed-");
+                exportsAndImports(cluster);
+                writer.verify();
+
                 growsBeforeItIsFull(cluster, first, pair.sizeBytes());
                 cluster.skep(standby, "volume replicate --undo " + VOLUME).expect();
                 writer.verify();
@@ -56,6 +63,15 @@ final class ReplicaFailoverTest {
                 throw new AssertionError(e.getMessage() + "\n" + cluster.logs(), e);
             }
         }
+    }
+
+    private static void exportsAndImports(ReplicaCluster cluster) {
+        String arguments = VOLUME + " " + cluster.lab.state().resolve("export");
+        cluster.docker(1, "service scale " + VOLUME + "=0").expect();
+        Await.untilSucceeds(() -> cluster.skep(1, "volume export " + arguments));
+        assertThat(cluster.skep(1, "volume import " + arguments).expect()).contains(VOLUME + ".replaced-");
+        assertThat(cluster.pair(1, VOLUME).isInSync()).isTrue();
+        cluster.docker(1, "service scale -d " + VOLUME + "=1").expect();
     }
 
     /** Takes half of the free space at a time, until the files are larger than the whole volume was. */

@@ -46,6 +46,7 @@ class JsonOutputTest {
                     "job ls",
                     "node policy",
                     "node preview-drain oak",
+                    "node preview-loss",
                     "node rebalance --dry-run",
                     "rebalance --dry-run",
                     "registry ls",

@@ -140,9 +140,25 @@ class ComposeLabelsTest {
                 .formatted(second, service, node, second, state);
     }
 
+    @ParameterizedTest
+    @CsvSource({"pinned", "replicated"})
+    void aLabelledVolumeTiesItsServices(String kind) throws Exception {
+        StackPlan plan = plan("data: {labels: {io.skep.volume: " + kind + "}}", """
+                web: {image: a, volumes: ["data:/data", "/srv/media:/media"]},
+                cron: {image: a, volumes: ["data:/data"]}
+                """);
+
+        assertThat(labels(plan, "io.skep.binds.near")).isEqualTo(Map.of("app_cron", "/srv/media"));
+        assertThat(warnings()).isEmpty();
+    }
+
     private StackPlan plan(String services) throws IOException {
+        return plan("data: {}", services);
+    }
+
+    private StackPlan plan(String volumes, String services) throws IOException {
         StackModel stack = StackConverter.convert(
-                TestProjects.load("{volumes: {data: {}}, services: {" + services + "}}", diagnostics),
+                TestProjects.load("{volumes: {" + volumes + "}, services: {" + services + "}}", diagnostics),
                 RelativeBinds.SHIP,
                 diagnostics);
         try (StackApi api = new StackApi(daemon)) {

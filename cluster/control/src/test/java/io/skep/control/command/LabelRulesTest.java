@@ -101,6 +101,7 @@ class LabelRulesTest {
             versions.keep | config | x | 0 |
             volume | volume | pinned | 4 |
             volume.anonymous | volume | kept | 0 | it sets the volume label io.skep.volume.anonymous, which only Skep sets
+            volume.size | volume | 20G | 6 |
             volume.writers | volume | many | 0 |
             volumes | service | keep | 5 |
             volumes.common | service | data | 0 |
@@ -190,6 +191,8 @@ class LabelRulesTest {
     void theLevelOfSomeLabelsDependsOnTheirValue() {
         assertThat(level(Rule.parse("volume | volume | shared | 4 |").command()))
                 .isEqualTo(4);
+        assertThat(level(Rule.parse("volume | volume | replicated | 6 |").command()))
+                .isEqualTo(6);
         assertThat(level(Rule.parse("volume | volume | ephemeral | 0 |").command()))
                 .isZero();
         assertThat(level(Rule.parse("schedule | service | @every 1h | 5 |").command()))

@@ -191,6 +191,7 @@ declare namespace Api {
     CreatedAt?: string;
     Labels?: Labels;
     Hold?: { Reason: string };
+    Replication?: { State: string; Message: string; StandbyID: string };
     LastBackup?: { Time: string };
     Move?: { From: string; To: string; Phase: string; Message: string; Error?: string; StartedAt: string; Progress: { Bytes: number; TotalBytes: number } };
   }

@@ -86,6 +86,12 @@ export const activeMove = ({ Move }) => (Move && !['completed', 'failed', 'cance
 export const copyStatus = (label) => ({ label, tone: TONES[label] ?? 'neutral' });
 
 /** @param {Api.Volume} volume */
+export const volumeKind = ({ Kind, Replication }) => (Replication && !['off', 'converting'].includes(Replication.State) ? 'replicated' : Kind);
+
+/** @param {Api.Volume} volume */
+export const standbyCopy = ({ Copies, Replication }) => Copies.find((copy) => copy.NodeID === Replication?.StandbyID);
+
+/** @param {Api.Volume} volume */
 function dataStatus({ Kind, NodeID, Copies }) {
   if (Kind === 'pinned') {
     return copyStatus(Copies.find((copy) => copy.NodeID === NodeID)?.Status ?? (Copies.length > 0 ? Copies[0].Status : 'unassigned'));
@@ -99,6 +105,9 @@ function dataStatus({ Kind, NodeID, Copies }) {
  */
 export function volumeStatus(volume) {
   const status = dataStatus(volume);
+  if (status.tone === 'ok' && volumeKind(volume) === 'replicated' && standbyCopy(volume)?.Status !== 'in sync') {
+    return { label: 'one current copy', tone: 'warning' };
+  }
   const unprotected = status.tone === 'ok' && findingsAbout(volume.Name).some(({ Kind }) => Kind === 'backup');
   return unprotected ? { label: 'no recent backup', tone: 'warning' } : status;
 }

@@ -3,7 +3,7 @@
 import { volumeActions } from '../actions/volume-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, formatBytes, formatDateTime } from '../lib/format.js';
-import { activeMove, backupStatus, copyStatus, formerServices, snapshotsOf, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
+import { activeMove, backupStatus, copyStatus, formerServices, snapshotsOf, volumeKind, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
 import { actionBar } from '../ui/action-dialog.js';
 import { badge, bar, card, code, columns, labelLines, link, notFound, notice, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
 import { serviceLinks } from '../ui/service-table.js';
@@ -27,7 +27,7 @@ function copyTable({ Name, Copies }) {
   return table({
     label: 'Copies',
     rows: Copies.map((copy) => ({ ...copy, Size: sizeOnNode(Name, copy.NodeID) })),
-    key: (copy) => copy.NodeID,
+    key: (copy) => `${copy.NodeID} ${copy.Status}`,
     whenEmpty: 'No node has a copy of its own.',
     columns: [
       { title: 'Node', cell: (copy) => link(copy.Node, 'node', copy.NodeID) },
@@ -61,7 +61,8 @@ const details = (volume) => [
     volume.Kind !== 'local' && backupStatus().data?.Location && card('Snapshots', whenLoaded(snapshotsOf(volume.Name), snapshotTable)),
   ], [
     card('Details', properties([
-      ['Kind', volume.Kind],
+      ['Kind', volumeKind(volume)],
+      ['Replication', volume.Replication?.Message],
       ['Owner', volume.NodeID && link(volume.Node, 'node', volume.NodeID)],
       ['Services', serviceLinks(volume.Services)],
       ['Last used by', formerServices(volume)],

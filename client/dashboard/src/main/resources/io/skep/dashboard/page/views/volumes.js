@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { capitalize, formatBytes } from '../lib/format.js';
 import { urgency } from '../state/model.js';
 import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
-import { activeMove, backupStatus, formerServices, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
+import { activeMove, backupStatus, formerServices, standbyCopy, volumeKind, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
 import { actionButtons, reasonList } from '../ui/action-dialog.js';
 import { badge, card, code, joined, link, notice, pageHeader, quiet, relativeTime, search, whenLoaded } from '../ui/components.js';
 import { mountTable } from '../ui/mount-table.js';
@@ -21,6 +21,12 @@ const backupSummary = ({ Location, NextRun }) => (Location
 
 /** @param {Api.Volume} volume */
 const nodesOf = ({ Kind, Node, NodeID, Copies }) => (Kind === 'local' ? Copies : NodeID ? [{ Node: Node ?? '', NodeID }] : []);
+
+/** @param {Api.Volume} volume */
+function standbyLine(volume) {
+  const copy = standbyCopy(volume);
+  return copy && h('small', {}, `standby ${copy.Node}: ${copy.Status}`);
+}
 
 /**
  * @param {Api.Volume[]} volumes
@@ -44,11 +50,11 @@ function volumeTable(volumes, whenEmpty) {
         cell: (volume) => [link(volume.Name, 'volume', volume.Name), activeMove(volume) && h('small', {}, volume.Move?.Message)],
         sortKey: (volume) => volume.Name,
       },
-      { title: 'Kind', style: 'nowrap', cell: (volume) => volume.Kind, sortKey: (volume) => volume.Kind },
+      { title: 'Kind', style: 'nowrap', cell: volumeKind, sortKey: volumeKind },
       { title: 'Status', cell: (volume) => badge(volumeStatus(volume)), sortKey: (volume) => urgency(volumeStatus(volume)) },
       {
         title: 'Node',
-        cell: (volume) => joined(nodesOf(volume).map(({ Node, NodeID }) => link(Node, 'node', NodeID))),
+        cell: (volume) => [joined(nodesOf(volume).map(({ Node, NodeID }) => link(Node, 'node', NodeID))), standbyLine(volume)],
         sortKey: (volume) => nodesOf(volume)[0]?.Node ?? '',
       },
       {

@@ -106,6 +106,14 @@ groups:
         annotations:
           summary: A {{ $labels.kind }} backup is overdue
           description: Run "skep backup status".
+      - alert: SkepVolumeHasOneCopy
+        expr: max without (instance) (skep_volume_standby_in_sync and on (job, instance) swarm_manager_leader == 1) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Replicated volume {{ $labels.volume }} has only one current copy
+          description: Run "skep status".
       - alert: SkepHostMemoryLow
         expr: skep_host_memory_available_bytes / skep_host_memory_size_bytes < 0.05
         for: 10m

@@ -24,6 +24,8 @@ tests:
       - {series: 'skep_swarm_certificate_expiring{job="skep", instance="oak", certificate="ca"}', values: 1x20}
       - {series: 'skep_backups_failed{job="skep", instance="oak", kind="state"}', values: 1x20}
       - {series: 'skep_backups_overdue{job="skep", instance="oak", kind="state"}', values: 1x20}
+      - {series: 'skep_volume_standby_in_sync{job="skep", instance="oak", volume="alone"}', values: 0x20}
+      - {series: 'skep_volume_standby_in_sync{job="skep", instance="oak", volume="paired"}', values: 1x20}
       - {series: 'skep_host_memory_size_bytes{job="skep", instance="oak"}', values: 100x20}
       - {series: 'skep_host_memory_available_bytes{job="skep", instance="oak"}', values: 4x20}
       - {series: 'skep_host_temperature_celsius{job="skep", instance="oak"}', values: 90x20}
@@ -32,8 +34,8 @@ tests:
       - {series: 'swarm_raft_transaction_latency_seconds_bucket{job="skep", instance="oak", le="+Inf"}', values: 0+5x20}
     promql_expr_test:
       - {eval_time: 0m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: []}
-      - {eval_time: 15m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 16}]}
-      - {eval_time: 15m, expr: 'count(count by (alertname) (ALERTS{alertstate="firing"}))', exp_samples: [{value: 16}]}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 17}]}
+      - {eval_time: 15m, expr: 'count(count by (alertname) (ALERTS{alertstate="firing"}))', exp_samples: [{value: 17}]}
 
   - name: a stale manager, a drained node and a service scaled to 0
     interval: 1m

@@ -45,7 +45,7 @@ final class Failover {
                     || !Replicas.isInSync(volume)
                     || !pair.getStandbyId().equals(standbyId)) {
                 return "volume " + volume.getName() + " has no standby that is in sync";
-            } else if (pair.getManual() && !pair.getPrimaryOutdated()) {
+            } else if (pair.getManual()) {
                 return "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the volume survives"
                         + " the loss of that node, but not of its primary; an automatic failover needs three managers, or a standby that is no manager";
             } else if (VolumeRecords.isReserved(volume)) {

@@ -196,6 +196,9 @@ final class ReplicaOperations {
                 || pair.getState() == State.RECOVERING) {
             return null;
         }
-        return Replicas.with(Replicas.enter(volume, State.IN_SYNC, now), next -> next.setPrimaryOutdated(true));
+        // It gets no permission to write alone until it is in sync again, so it must not wait for a standing one.
+        return Replicas.with(
+                Replicas.enter(volume, State.IN_SYNC, now),
+                next -> next.setPrimaryOutdated(true).clearManual());
     }
 }

@@ -339,6 +339,17 @@ final class ReplicatedVolumesTest {
         assertThat(nodes.nodesOf("db")).containsExactly("b");
     }
 
+    @Test
+    void aPrimaryWhoseDiskFailsLosesItsStandingPermission() {
+        nodes = new ReplicatedCluster(worker("a"), manager("b"));
+        deployInSync("data");
+        nodes.report(nodes.operation("data", Role.PRIMARY), Event.PRIMARY_OUTDATED, "its disk has failed");
+        // Otherwise it would ask in vain to write alone, and never report that it is in sync again.
+        assertThat(Replicas.pair(nodes.volume("data")).getManual()).isFalse();
+        nodes.settle();
+        assertThat(nodes.roles("data")).isEqualTo("b IN_SYNC a");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aRestoredClusterTrustsNeitherReplica(boolean primaryReturns) {

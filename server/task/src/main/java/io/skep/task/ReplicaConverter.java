@@ -1,6 +1,5 @@
 package io.skep.task;
 
-import java.time.Duration;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.replica.DrbdResource;
@@ -15,6 +14,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;

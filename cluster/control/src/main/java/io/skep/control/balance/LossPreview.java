@@ -150,8 +150,7 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
             return new ServiceOutcome(service, Outcome.RETURNS, "on " + name + ", with its data", "");
         }
         takenOver.removeLast();
-        return new ServiceOutcome(
-                service, Outcome.WAITS, "standby " + name + ": " + rejection, "make room on " + name);
+        return new ServiceOutcome(service, Outcome.WAITS, "standby " + name + ": " + rejection, "make room on " + name);
     }
 
     private static @Nullable ServiceOutcome waitsFor(ClusterState state, String service, VolumeRecord volume) {

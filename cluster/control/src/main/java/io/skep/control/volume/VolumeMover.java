@@ -120,7 +120,9 @@ public final class VolumeMover implements Loop {
                     .setDraining(!state.getDraining())
                     .setTasksStay(state.getTasksStay() || state.getDraining()));
         } else if (!move.isIntact()) {
-            move.end(Phase.FAILED, state.getSwitchover()
+            move.end(
+                    Phase.FAILED,
+                    state.getSwitchover()
                             ? "the volume failed over, or was restored, released or removed during the move"
                             : "the volume was restored, released or removed during the move");
         } else if (VolumeGroup.isDrained(target)) {

@@ -231,8 +231,8 @@ public final class VolumePlacement {
     }
 
     /**
-     * A writer on a node that is down may still run, but only on the copy there. A former primary can write nothing, and
-     * may have shut down without reporting its tasks.
+     * A writer on a node that is down may still run, but only on the copy there. A former primary can write nothing,
+     * and may have shut down without reporting its tasks.
      */
     private boolean isOutgoingWriter(VolumeRecord volume, Task other, String nodeId) {
         VolumeClaim claim = VolumeRecords.claim(other, volume.getName());

@@ -22,12 +22,14 @@ final class LossPreviewTest {
         nodes.deploy("db", "replicated", "data");
         nodes.deploy("files", "pinned", "uploads");
         nodes.deploy("logs", "");
-        nodes.update("logs", spec -> spec.getTaskBuilder()
-                .getContainerBuilder()
-                .addMountsBuilder()
-                .setType(Mount.Type.BIND)
-                .setSource("/srv/logs")
-                .setTarget("/logs"));
+        nodes.update(
+                "logs",
+                spec -> spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .addMountsBuilder()
+                        .setType(Mount.Type.BIND)
+                        .setSource("/srv/logs")
+                        .setTarget("/logs"));
         nodes.deploy("web", "");
         nodes.update("web", spec -> spec.getReplicatedBuilder().setReplicas(3));
         nodes.settle();
@@ -39,7 +41,8 @@ final class LossPreviewTest {
         String node = nodes.nodesOf("logs").getFirst();
         assertThat(outcomes(node))
                 .anyMatch(line -> line.matches("logs RETURNS_WITHOUT_DATA: on host-., but /srv/logs stays behind; .+"));
-        assertThat(outcomes("b")).contains("db STAYS_UP: volume data loses its standby; writes stall for some seconds; ");
+        assertThat(outcomes("b"))
+                .contains("db STAYS_UP: volume data loses its standby; writes stall for some seconds; ");
     }
 
     @Test
@@ -74,13 +77,16 @@ final class LossPreviewTest {
     @Test
     void aStandbyNeedsTheMemoryForAllItsVolumes() {
         nodes.cluster.setAvailability("c", Availability.PAUSE);
-        nodes.cluster.node("b", node -> node.getDescriptionBuilder().getResourcesBuilder().setMemoryBytes(4L << 30));
+        nodes.cluster.node(
+                "b", node -> node.getDescriptionBuilder().getResourcesBuilder().setMemoryBytes(4L << 30));
         for (String name : List.of("one", "two")) {
             nodes.deploy(name, "replicated", name);
-            nodes.update(name, spec -> spec.getTaskBuilder()
-                    .getResourcesBuilder()
-                    .getReservationsBuilder()
-                    .setMemoryBytes(3L << 30));
+            nodes.update(
+                    name,
+                    spec -> spec.getTaskBuilder()
+                            .getResourcesBuilder()
+                            .getReservationsBuilder()
+                            .setMemoryBytes(3L << 30));
         }
         nodes.settle();
         assertThat(outcomes("a")).hasSize(2).endsWith("one RETURNS: on host-b, with its data; ");

@@ -121,8 +121,9 @@ final class ReplicatedVolumesTest {
         assertThat(Replicas.pair(nodes.volume("data")).getSizeBytes()).isEqualTo(20L << 30);
 
         Command.Builder create = Command.newBuilder();
-        ServiceSpec.Builder spec =
-                create.getCreateServiceBuilder().getSpecBuilder().mergeFrom(nodes.service("db").getSpec());
+        ServiceSpec.Builder spec = create.getCreateServiceBuilder()
+                .getSpecBuilder()
+                .mergeFrom(nodes.service("db").getSpec());
         label(spec.setAnnotations(ControlFixtures.name("other")), SkepLabel.VOLUME_SIZE, "20");
         assertThat(cluster().rejection(create)).contains("use a size from 128M to 64T");
     }
@@ -141,8 +142,10 @@ final class ReplicatedVolumesTest {
         });
         cluster().node("b", node -> {
             switch (difference) {
-                case "platform" -> node.getDescriptionBuilder().getPlatformBuilder().setArchitecture("aarch64");
-                case "memory" -> node.getDescriptionBuilder().getResourcesBuilder().setMemoryBytes(1L << 30);
+                case "platform" ->
+                    node.getDescriptionBuilder().getPlatformBuilder().setArchitecture("aarch64");
+                case "memory" ->
+                    node.getDescriptionBuilder().getResourcesBuilder().setMemoryBytes(1L << 30);
                 case "release" -> node.getDescriptionBuilder().setFeatureLevel(5);
                 default -> node.getSpecBuilder().getAnnotationsBuilder().putLabels("disk", "sd");
             }
@@ -237,8 +240,10 @@ final class ReplicatedVolumesTest {
     @Test
     void aGroupFailsOverTogetherWithOneNotification() {
         deployInSync("data", "wal");
-        cluster().change(transaction -> transaction.put(
-                Kind.NOTIFICATION_CHANNEL, NotificationChannel.newBuilder().setId("phone").build()));
+        cluster()
+                .change(transaction -> transaction.put(
+                        Kind.NOTIFICATION_CHANNEL,
+                        NotificationChannel.newBuilder().setId("phone").build()));
         cluster().setNodeState("a", DOWN);
         nodes.report(nodes.operation("data", Role.STANDBY), Event.FENCED, "");
         // The old primary must not get the permission to write alone now.
@@ -251,7 +256,8 @@ final class ReplicatedVolumesTest {
         cluster().setNodeState("a", READY);
         nodes.settle();
         assertThat(List.of(nodes.roles("data"), nodes.roles("wal"))).containsOnly("b IN_SYNC a");
-        assertThat(Objects.requireNonNull(cluster().state().notificationChannels().get("phone"))
+        assertThat(Objects.requireNonNull(
+                                cluster().state().notificationChannels().get("phone"))
                         .getOutboxList())
                 .extracting(Notification::getTitle)
                 .singleElement()
@@ -354,8 +360,9 @@ final class ReplicatedVolumesTest {
     @ValueSource(booleans = {true, false})
     void aRestoredClusterTrustsNeitherReplica(boolean primaryReturns) {
         deployInSync("data");
-        cluster().change(transaction ->
-                transaction.put(Kind.VOLUME, RestoredVolumes.restore(nodes.volume("data"), Duration.ofHours(1))));
+        cluster()
+                .change(transaction -> transaction.put(
+                        Kind.VOLUME, RestoredVolumes.restore(nodes.volume("data"), Duration.ofHours(1))));
         nodes.report(nodes.operation("data", Role.PRIMARY), Event.ALONE, "");
         lose("a");
         assertThat(nodes.roles("data")).isEqualTo("a RECOVERING b");
@@ -526,7 +533,8 @@ final class ReplicatedVolumesTest {
     }
 
     private String why() {
-        return new Explainer(cluster().state(), cluster().state(), cluster().world.now())
+        return new Explainer(
+                        cluster().state(), cluster().state(), cluster().world.now())
                 .explain(nodes.service("db"))
                 .findings()
                 .toString();

@@ -105,8 +105,8 @@ public final class UmlLab implements AutoCloseable {
 
     /** Connects to a guest from the bridge. */
     public Socket connect(int guest, int port) throws IOException {
-        SocketChannel channel = NetworkNamespace.at(Path.of("/run/netns", prefix + "-switch"))
-                .run(SocketChannel::open);
+        SocketChannel channel =
+                NetworkNamespace.at(Path.of("/run/netns", prefix + "-switch")).run(SocketChannel::open);
         try {
             channel.socket().connect(new InetSocketAddress(address(guest), port), CONNECT_TIMEOUT_MILLIS);
             return channel.socket();

@@ -137,7 +137,8 @@ final class DrbdPairTest {
         }
 
         void repeat(String command, String status) {
-            Await.untilEquals("guest " + number + " is " + status, Duration.ofMinutes(2), status, () -> answer(command));
+            Await.untilEquals(
+                    "guest " + number + " is " + status, Duration.ofMinutes(2), status, () -> answer(command));
         }
     }
 }

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Measures PostgreSQL on a replicated volume beside a pinned one, on the same guest. {@code bin/measure-replicas} runs it. */
+/**
+ * Measures PostgreSQL on a replicated volume beside a pinned one, on the same guest. {@code bin/measure-replicas} runs
+ * it.
+ */
 final class ReplicaBenchmark {
     private static final String VOLUME = Database.POSTGRES.fullName();
     private static final int ROUNDS = 3;
@@ -50,7 +53,8 @@ final class ReplicaBenchmark {
                 pinned.add(rate(guest, "pinned", mode));
                 replicated.add(rate(guest, VOLUME, mode));
             }
-            System.out.printf("pgbench %s, per second: pinned %s, replicated %s, ratio of the medians %.2f%n",
+            System.out.printf(
+                    "pgbench %s, per second: pinned %s, replicated %s, ratio of the medians %.2f%n",
                     mode, pinned, replicated, median(replicated) / median(pinned));
         }
         cluster.docker(guest, "service rm pinned").expect();
@@ -63,8 +67,8 @@ final class ReplicaBenchmark {
     }
 
     private double rate(int guest, String service, String mode) {
-        String report =
-                cluster.docker(guest, pgbench(guest, service, "-n -T 6 " + mode)).expect();
+        String report = cluster.docker(guest, pgbench(guest, service, "-n -T 6 " + mode))
+                .expect();
         return Double.parseDouble(report.replaceAll("(?s).*tps = ([0-9]+).*", "$1"));
     }
 
@@ -77,7 +81,9 @@ final class ReplicaBenchmark {
                 var _ = writer.takeLongestGap();
                 cluster.lab.control("poweroff", guest);
                 writer.verify();
-                System.out.printf("power cut of the %s: no commit for %.1f s%n", role, writer.takeLongestGap().toMillis() / 1e3);
+                System.out.printf(
+                        "power cut of the %s: no commit for %.1f s%n",
+                        role, writer.takeLongestGap().toMillis() / 1e3);
                 cluster.lab.control("poweron", guest);
             }
         }
@@ -87,15 +93,19 @@ final class ReplicaBenchmark {
     private void measureMemory() {
         var _ = cluster.awaitSync(VOLUME);
         List<String> names = IntStream.range(0, VOLUMES).mapToObj(i -> "v" + i).toList();
-        StringBuilder command = new StringBuilder("service create -q --no-resolve-image --name many --stop-signal KILL");
-        names.forEach(name -> command.append(" --mount src=%1$s,dst=/%1$s,volume-label=io.skep.volume=pinned".formatted(name))
-                .append(",volume-label=io.skep.volume.size=128M"));
+        StringBuilder command =
+                new StringBuilder("service create -q --no-resolve-image --name many --stop-signal KILL");
+        names.forEach(
+                name -> command.append(" --mount src=%1$s,dst=/%1$s,volume-label=io.skep.volume=pinned".formatted(name))
+                        .append(",volume-label=io.skep.volume.size=128M"));
         cluster.docker(1, command + " ledger:1 /busybox sleep 9999").expect();
-        List<Long> before = ReplicaCluster.GUESTS.stream().map(this::availableKibibytes).toList();
+        List<Long> before =
+                ReplicaCluster.GUESTS.stream().map(this::availableKibibytes).toList();
         cluster.skep(1, "volume replicate " + String.join(" ", names)).expect();
         Pair pair = cluster.awaitSync(names.getFirst());
         for (int guest : List.of(pair.primary(), pair.standby())) {
-            System.out.printf("memory per volume with %d volumes, on the %s: %.1f MiB%n",
+            System.out.printf(
+                    "memory per volume with %d volumes, on the %s: %.1f MiB%n",
                     VOLUMES,
                     guest == pair.primary() ? "primary" : "standby",
                     (before.get(guest - 1) - availableKibibytes(guest)) / 1024.0 / VOLUMES);

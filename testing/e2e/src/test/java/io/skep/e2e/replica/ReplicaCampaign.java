@@ -162,7 +162,8 @@ final class ReplicaCampaign {
             writers.forEach(RowWriter::awaitWrites);
         }
         if (fault.failsOver) {
-            Await.untilEquals("the standby has taken over", ReplicaCluster.SETTLED, pair.standby(), writer::awaitWrites);
+            Await.untilEquals(
+                    "the standby has taken over", ReplicaCluster.SETTLED, pair.standby(), writer::awaitWrites);
         }
         repair.run();
     }

@@ -51,7 +51,8 @@ final class ReplicaCluster implements AutoCloseable {
             startDaemon(guest);
         }
         for (int guest : GUESTS) {
-            Await.until("skepd has started", SETTLED, () -> docker(guest, "version").status() == 0, this::logs);
+            Await.until(
+                    "skepd has started", SETTLED, () -> docker(guest, "version").status() == 0, this::logs);
             docker(guest, "import " + PROGRAMS + "/image.tar ledger:1").expect();
         }
         docker(1, "swarm init --advertise-addr " + lab.address(1)).expect();
@@ -73,9 +74,7 @@ final class ReplicaCluster implements AutoCloseable {
 
     /** Does nothing if it runs. */
     void startDaemon(int guest) {
-        lab.shell(
-                        guest,
-                        "kill -0 $(cat /run/engine.pid) || setsid -f bash /etc/engine </dev/null >/dev/console 2>&1")
+        lab.shell(guest, "kill -0 $(cat /run/engine.pid) || setsid -f bash /etc/engine </dev/null >/dev/console 2>&1")
                 .expect();
     }
 

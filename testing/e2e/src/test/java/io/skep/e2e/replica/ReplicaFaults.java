@@ -122,8 +122,10 @@ final class ReplicaFaults {
     /** Each write of a loop device to an immutable file fails. */
     private Runnable breakDisk(int guest) {
         String files = "/var/lib/skep/engine/volumes/.replicas/*/data.img";
-        return change("shopt -s nullglob; for file in " + files + "; do chattr +i $file; done",
-                "shopt -s nullglob; for file in " + files + "; do chattr -i $file; done", guest);
+        return change(
+                "shopt -s nullglob; for file in " + files + "; do chattr +i $file; done",
+                "shopt -s nullglob; for file in " + files + "; do chattr -i $file; done",
+                guest);
     }
 
     private Runnable killDaemons(int... guests) {

@@ -137,8 +137,10 @@ public final class StackDeployer {
                 throw e;
             }
             follow(new DeploymentWatch(api, update, waiting, progress, plan, waiter), objects, upgraded);
-            if (!upgraded && !waiting.detach()) {
+            if (!upgraded) {
                 RollbackRecord.finish(api, plan.name());
+            }
+            if (!upgraded && !waiting.detach()) {
                 objects.updateOtherStacks();
             }
         }

@@ -1,5 +1,6 @@
 package io.skep.e2e.install;
 
+import io.skep.common.label.SkepLabel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
@@ -175,7 +176,12 @@ class UpgradeTest {
         }
         manager.skep("stack", "rollback", "newer").expect();
         assertThat(contents(manager, "newer")).startsWith("2", "token-2", "word-2");
-        manager.skep("stack", "rm", "newer").expect();
+        manager.skep(deployment("newer", "5", "--safe", "--detach")).expect();
+        assertThat(manager.docker("config", "ls", "-q", "-f", "label=" + SkepLabel.DEPLOY_UNFINISHED.key())
+                        .expect())
+                .as("the next deploy begins a new record")
+                .isEmpty();
+        Await.untilSucceeds(() -> manager.skep("stack", "rm", "newer"));
         Await.untilEquals("its containers", LabSwarm.SOON, List.of(), () -> containers("newer_app"));
     }
 

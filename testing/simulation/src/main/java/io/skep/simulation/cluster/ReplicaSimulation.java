@@ -11,6 +11,7 @@ import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.simulation.environment.InvariantViolation;
+import io.skep.simulation.environment.LogCapture;
 import io.skep.simulation.environment.SimulatedIds;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
@@ -27,6 +28,7 @@ import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
+import io.skep.wire.ReplicaReport;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -46,6 +48,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * One replicated volume on three workers: the production control loop and {@link ReplicaController}, with
@@ -61,14 +64,6 @@ final class ReplicaSimulation {
     private static final int ROUNDS = 6;
     private static final int FAULTY_TURNS = 60;
     private static final int RECOVERY_TURNS = 400;
-
-    /** A safeguard that the run leaves out, to show that the invariants notice. */
-    enum Bug {
-        NONE,
-        KEEPS_PERMISSION,
-        IGNORES_EPOCH,
-        TRUSTS_UNANSWERED_REPORT
-    }
 
     private final class Host {
         final String id;
@@ -93,7 +88,6 @@ final class ReplicaSimulation {
     private final ViolationRecorder verdict;
     private final Consumer<String> log;
     private final Random random;
-    private final Bug bug;
     private final SimulatedIds ids;
     private final List<Host> hosts = new ArrayList<>();
     private final List<VolumeReport> delayed = new ArrayList<>();
@@ -104,11 +98,10 @@ final class ReplicaSimulation {
     private boolean faulty;
     private int leaderlessTurns;
 
-    ReplicaSimulation(ViolationRecorder verdict, Consumer<String> log, Random random, Bug bug) {
+    ReplicaSimulation(ViolationRecorder verdict, Consumer<String> log, Random random) {
         this.verdict = verdict;
         this.log = log;
         this.random = random;
-        this.bug = bug;
         this.ids = new SimulatedIds(random);
         Cluster.Builder cluster = Cluster.newBuilder().setId("cluster").setFeatureLevel(FeatureLevel.CURRENT);
         // The run itself decides when a node is down.
@@ -137,6 +130,9 @@ final class ReplicaSimulation {
     }
 
     void run() {
+        // The log of this control loop does not belong in the trace of the simulated cluster.
+        LogCapture.Sink sink = LogCapture.sink();
+        LogCapture.setSink(null);
         try {
             deploy();
             recover();
@@ -150,6 +146,8 @@ final class ReplicaSimulation {
             }
         } catch (InvariantViolation _) {
             // The verdict has it.
+        } finally {
+            LogCapture.setSink(sink);
         }
     }
 
@@ -190,7 +188,7 @@ final class ReplicaSimulation {
             }
         }
         throw verdict.violation(
-                "convergence",
+                "replicas converge",
                 "the volume does not get back in sync: " + volume().getNodeId() + " " + Replicas.pair(volume())
                         + hosts.stream()
                                 .map(host -> host.id + " " + host.replica.status())
@@ -214,10 +212,7 @@ final class ReplicaSimulation {
             }
             case 4, 5 -> host.cutOffTurns = turns;
             case 6, 7, 8 -> host.linkOffTurns = 1 + random.nextInt(6);
-            case 9 -> {
-                host.cutOffTurns = turns;
-                host.linkOffTurns = turns;
-            }
+            case 9 -> isolate(host, turns);
             case 10 -> {
                 // Only an administrator can help if the other replica is damaged too, or is being replaced.
                 if (Replicas.pair(volume()).getStandbyEstablished()
@@ -226,6 +221,12 @@ final class ReplicaSimulation {
                                 .allMatch(each -> each.replica.isLinked() == Replicas.isHolder(volume(), each.id))
                         && hosts.stream().allMatch(each -> !each.replica.isLinked() || each.replica.isUpToDate())) {
                     host.replica.failDisk();
+                    if (isStandby(host) && random.nextBoolean()) {
+                        // Both daemons miss the error, so only the mark on the disk remembers it.
+                        IntStream.range(0, 8).forEach(_ -> meanwhile());
+                        powerOff(host, 1);
+                        isolate(host(volume().getNodeId()), turns);
+                    }
                 }
             }
             case 11 -> leaderlessTurns = 1 + random.nextInt(8);
@@ -237,11 +238,27 @@ final class ReplicaSimulation {
                 }
             }
             case 13, 14 -> leader = new ControlLoop(state, now, ids, List::of);
+            case 15 -> {
+                // DRBD lets the primary continue without its handler, and the leader does not learn of it.
+                if (isStandby(host)) {
+                    shutDown(host, 1 + random.nextInt(3));
+                    isolate(host(volume().getNodeId()), turns);
+                }
+            }
             default -> {
                 return;
             }
         }
         log.accept("fault " + fault + " on " + host.id + " for " + turns);
+    }
+
+    private boolean isStandby(Host host) {
+        return Replicas.pair(volume()).getStandbyId().equals(host.id);
+    }
+
+    private static void isolate(Host host, int turns) {
+        host.cutOffTurns = turns;
+        host.linkOffTurns = turns;
     }
 
     private static void powerOff(Host host, int turns) {
@@ -276,14 +293,22 @@ final class ReplicaSimulation {
         }
         if (leaderlessTurns == 0) {
             reportNodesAndTasks();
-            if (!delayed.isEmpty() && random.nextInt(3) == 0) {
-                var _ = deliver(delayed.remove(random.nextInt(delayed.size())));
-            }
+            deliverDelayed();
         }
         meanwhile();
         for (Host host : hosts) {
             if (host.offTurns + host.daemonOffTurns == 0) {
                 work(host);
+            }
+        }
+    }
+
+    /** A late report does most harm while its sender cannot correct it. */
+    private void deliverDelayed() {
+        for (VolumeReport report : List.copyOf(delayed)) {
+            if (random.nextInt(faulty && host(report.getNodeId()).reachesLeader() ? 30 : 3) == 0) {
+                delayed.remove(report);
+                var _ = deliver(report);
             }
         }
     }
@@ -312,7 +337,8 @@ final class ReplicaSimulation {
         int number = acknowledged.size();
         Set<Integer> seen = host.replica.write(number);
         if (seen != null && !seen.containsAll(acknowledged)) {
-            throw verdict.violation("data", "node " + host.id + " writes to a replica that lacks acknowledged writes");
+            throw verdict.violation(
+                    "replicated writes", "node " + host.id + " writes to a replica that lacks acknowledged writes");
         } else if (seen != null) {
             acknowledged.add(number);
         }
@@ -378,7 +404,6 @@ final class ReplicaSimulation {
     }
 
     private ReplicaController controller(Host host, VolumeOperation operation, VolumeReport header) {
-        host.replica.keepsPermission = bug == Bug.KEEPS_PERMISSION;
         return new ReplicaController(
                 host.replica,
                 (seen, error) -> send(
@@ -393,22 +418,19 @@ final class ReplicaSimulation {
 
     private boolean send(Host host, VolumeReport report) {
         meanwhile();
-        int fate = faulty ? random.nextInt(6) : -1;
+        // Only a report of being in sync can do harm by arriving late.
+        int fate = faulty ? random.nextInt(report.getReplica().getEvent() == ReplicaReport.Event.IN_SYNC ? 2 : 6) : -1;
         if (!host.reachesLeader() || fate == 0) {
             if (fate == 0) {
                 delayed.add(report);
             }
-            return bug == Bug.TRUSTS_UNANSWERED_REPORT;
+            return false;
         }
         return deliver(report) && fate != 1;
     }
 
     private boolean deliver(VolumeReport report) {
-        VolumeReport.Builder delivered = report.toBuilder();
-        if (bug == Bug.IGNORES_EPOCH && report.hasReplica()) {
-            delivered.getReplicaBuilder().setEpoch(Replicas.pair(volume()).getEpoch());
-        }
-        return execute(Command.newBuilder().setReportVolume(delivered));
+        return execute(Command.newBuilder().setReportVolume(report));
     }
 
     private boolean execute(Command.Builder command) {

@@ -431,6 +431,8 @@ public final class SimulatedCluster {
                         var _ = new SafeUpdateSimulation(verdict, random("safe updates")).run();
                     }
                     new FollowSimulation(verdict, random("git")).run();
+                    new ReplicaSimulation(verdict, line -> trace.log("replica", "", () -> line), random("replicas"))
+                            .run();
                     return;
                 }
             } else {

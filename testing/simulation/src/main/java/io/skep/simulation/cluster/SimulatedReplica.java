@@ -12,9 +12,6 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedReplica implements ReplicaDevice {
     final Set<Integer> writes = new HashSet<>();
 
-    /** A planted bug. */
-    boolean keepsPermission;
-
     /** Runs before each call, so that faults and writes happen between any two. */
     private final Runnable meanwhile;
 
@@ -242,7 +239,7 @@ final class SimulatedReplica implements ReplicaDevice {
     @Override
     public void permit(boolean alone) {
         meanwhile.run();
-        permitted = alone || (permitted && keepsPermission);
+        permitted = alone;
     }
 
     @Override
@@ -287,7 +284,8 @@ final class SimulatedReplica implements ReplicaDevice {
     @Override
     public void down() {
         release();
-        if (linked != null && linked.primary && disk == Disk.UP_TO_DATE) {
+        // A primary without a disk refuses that, so the connection ends as in a power cut.
+        if (linked != null && linked.primary && linked.isUpToDate() && isUpToDate()) {
             setDisk(Disk.OUTDATED);
         }
         losePower();

@@ -566,6 +566,60 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "update.getPreviousCount() > 0 && replacedBy(update) == number",
                     "update.getPreviousCount() > 0 && replacedBy(update) >= number"),
             new PlantedBug(
+                    "a primary keeps its permission to write alone",
+                    "replicated writes",
+                    "agent/ReplicaController",
+                    "if (!pair.getManual()) { device.permit(false); }",
+                    ""),
+            new PlantedBug(
+                    "a primary writes alone although its request has no response",
+                    "replicated writes",
+                    "agent/ReplicaController",
+                    "!send(syncing ? Event.SYNCING : Event.ALONE, percent)",
+                    "!send(syncing ? Event.SYNCING : Event.ALONE, percent) && false"),
+            new PlantedBug(
+                    "a delayed report puts a standby in sync",
+                    "replicated writes",
+                    "control/ReplicaOperations",
+                    "case IN_SYNC -> current &&",
+                    "case IN_SYNC ->"),
+            new PlantedBug(
+                    "a standby is promoted although the primary has written alone",
+                    "replicated writes",
+                    "control/Failover",
+                    "|| !Replicas.isInSync(volume)",
+                    ""),
+            new PlantedBug(
+                    "a standby is promoted although the primary may write without asking",
+                    "replicated writes",
+                    "control/Failover",
+                    "else if (pair.getManual())",
+                    "else if (false)"),
+            new PlantedBug(
+                    "a disk error leaves no mark on the replica",
+                    "replicated writes",
+                    "simulation/SimulatedReplica",
+                    "stored = Disk.OUTDATED;",
+                    ""),
+            new PlantedBug(
+                    "an outdated replica can be promoted",
+                    "replicated writes",
+                    "agent/ReplicaController",
+                    "return status.disk() == Disk.UP_TO_DATE || status.disk() == Disk.CONSISTENT;",
+                    "return status.disk() != Disk.DOWN && status.disk() != Disk.FAILED;"),
+            new PlantedBug(
+                    "a syncing standby counts as in sync",
+                    "replicated writes",
+                    "agent/ReplicaController",
+                    "status.link() == Link.CONNECTED && status.disk() == Disk.UP_TO_DATE && status.peerDisk() == Disk.UP_TO_DATE",
+                    "status.disk() == Disk.UP_TO_DATE && status.peerDisk() != Disk.DOWN"),
+            new PlantedBug(
+                    "a frozen former primary keeps its mount",
+                    "replicas converge",
+                    "agent/ReplicaController",
+                    "if (status.primary() || status.mounted()) { device.release();",
+                    "if (status.primary() || status.mounted()) {"),
+            new PlantedBug(
                     "an idle leader keeps running steps",
                     "no livelock",
                     "control/ControlLoop",
@@ -600,6 +654,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
         String group = switch (parts[0]) {
             case "common" -> "base";
             case "gossip", "network" -> "runtime";
+            case "simulation" -> "testing";
             default -> "cluster";
         };
         Path sources = home.resolve(group).resolve(parts[0]).resolve("src/main/java");

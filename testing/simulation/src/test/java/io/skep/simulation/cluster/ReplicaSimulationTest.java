@@ -2,32 +2,28 @@ package io.skep.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.simulation.cluster.ReplicaSimulation.Bug;
 import io.skep.simulation.environment.ViolationRecorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class ReplicaSimulationTest {
     private static final int SEEDS = Integer.getInteger("skep.replica.seeds", 60);
 
     private final List<String> lines = new ArrayList<>();
 
-    private String run(int seed, Bug bug) {
+    private String run(int seed) {
         ViolationRecorder verdict = new ViolationRecorder();
-        new ReplicaSimulation(verdict, lines::add, new Random(seed * 1_000_003L), bug).run();
+        new ReplicaSimulation(verdict, lines::add, new Random(seed * 1_000_003L)).run();
         return Objects.toString(verdict.first(), "");
     }
 
     @Test
     void losesNoWriteAndReachesItsSituations() {
         for (int seed = 0; seed < SEEDS; seed++) {
-            String violation = run(seed, Bug.NONE);
+            String violation = run(seed);
             assertThat(violation)
                     .as(
                             "seed %d, after\n%s",
@@ -41,12 +37,5 @@ class ReplicaSimulationTest {
                         ".*manual",
                         ".*outdated"))
                 .allMatch(situation -> lines.stream().anyMatch(line -> line.matches(situation)));
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void noticesAMissingSafeguard(Bug bug) {
-        assertThat(IntStream.range(0, 1000).anyMatch(seed -> run(seed, bug).contains("lacks acknowledged writes")))
-                .isTrue();
     }
 }

@@ -81,8 +81,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "a restore on another node leaves the volume with its owner",
                     "current data",
                     "control/VolumeJobs",
-                    "ended(VolumeRecords.withOwner(state, volume, node, now),",
-                    "ended(volume,"),
+                    "VolumeRecords.withOwner(state, volume, node, now)",
+                    "volume"),
             new PlantedBug(
                     "a restored cluster starts tasks before its nodes have reported their copies",
                     "newest generation",
@@ -99,8 +99,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "a restore releases the volumes whose owners may be lost",
                     "lost owner",
                     "control/RestoredVolumes",
-                    "return idle.build();",
-                    "return idle.clearNodeId().setData(VolumeRecord.Data.NEW).build();"),
+                    ": idle.build();",
+                    ": idle.clearNodeId().setData(VolumeRecord.Data.NEW).build();"),
             new PlantedBug(
                     "a dynamic port may be one that is published already",
                     "unique allocation",

@@ -178,6 +178,8 @@ public final class ReplicaController {
             // DRBD has compared the replicas, and allows only one primary.
             if (status.disk() == Disk.UP_TO_DATE && !status.peerPrimary() && pair.getState() != State.PROMOTING) {
                 becomePrimary(false);
+            } else if (status.link() == Link.CONNECTED && status.disk() != Disk.UP_TO_DATE && !pair.getForce()) {
+                return "neither replica is known to be up to date; choose one with \"skep volume adopt\"";
             }
         } else if (!connected && usable && hasWaitedForPeer() && send(Event.ALONE, 0)) {
             answeredEpoch = pair.getEpoch();

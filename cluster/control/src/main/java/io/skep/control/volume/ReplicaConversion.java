@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.ReplicaPorts;
+import io.skep.control.model.BoundPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -10,6 +11,7 @@ import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.RetiredReplica.Action;
+import io.skep.wire.Service;
 import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
@@ -19,6 +21,7 @@ import java.time.Instant;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Converts a pinned volume into a replicated one, and back. The owner copies the data while the tasks run, and the rest
@@ -86,6 +89,15 @@ final class ReplicaConversion {
                     .getRetiredList()
                     .forEach(replica -> used.set(replica.getPair().getNumber()));
         }
+        // A published port would take the replica's connections.
+        state.services().values().stream()
+                .map(Service::getSpec)
+                .flatMap(spec -> Stream.concat(
+                        spec.getEndpoint().getPortsList().stream(),
+                        BoundPorts.of(spec.getTask()).stream().map(BoundPorts::portConfig)))
+                .mapToInt(port -> port.getPublishedPort() - ReplicaPorts.of(0))
+                .filter(number -> number >= 0 && number < ReplicaPorts.COUNT)
+                .forEach(used::set);
         return used.nextClearBit(0);
     }
 

@@ -68,6 +68,7 @@ public final class ReplicaStatus {
         }
         return Replicas.isReady(state, pair.getStandbyId())
                 ? "waiting for standby " + standby + " to connect on TCP port " + ReplicaPorts.of(pair.getNumber())
+                        + (pair.getEncrypted() ? ", inside ESP (IP protocol 50)" : "")
                 : "standby " + standby + " is down";
     }
 

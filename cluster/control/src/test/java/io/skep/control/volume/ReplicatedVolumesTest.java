@@ -57,6 +57,19 @@ final class ReplicatedVolumesTest {
     }
 
     @Test
+    void aReplicaAvoidsPublishedPorts() {
+        nodes.deploy("web", "pinned", "pages");
+        nodes.update(
+                "web",
+                spec -> spec.getEndpointBuilder()
+                        .addPortsBuilder()
+                        .setTargetPort(80)
+                        .setPublishedPort(7800));
+        nodes.deploy("db", "replicated", "data");
+        assertThat(Replicas.pair(nodes.volume("data")).getNumber()).isEqualTo(1);
+    }
+
+    @Test
     void aVolumeThatCannotBeConvertedStaysPinnedAndIsTriedAgain() {
         nodes.deploy("db", "replicated", "data");
         nodes.report(nodes.operation("data", Role.CONVERT), State.FAILED, "no DRBD");

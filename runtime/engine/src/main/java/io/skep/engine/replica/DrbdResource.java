@@ -332,7 +332,12 @@ public final class DrbdResource {
 
     /** Takes a secondary down. A connected primary continues, and this replica becomes outdated. */
     public void down() throws IOException {
-        if (status() != null) {
+        DrbdStatus status = status();
+        if (status != null) {
+            if (status.peerRole().equals("Primary") && !status.peerDisk().equals("UpToDate")) {
+                // DRBD refuses to take the last good disk from a primary.
+                disconnect();
+            }
             setup("down", name);
         }
         data.detach();

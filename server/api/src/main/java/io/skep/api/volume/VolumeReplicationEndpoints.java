@@ -67,6 +67,7 @@ final class VolumeReplicationEndpoints {
         if (replication.hasPair()) {
             out.number("Size", pair.getSizeBytes());
             out.number("Port", ReplicaPorts.of(pair.getNumber()));
+            out.flag("Encrypted", pair.getEncrypted());
         }
         if (pair.hasInSyncUntil()) {
             out.time("InSyncUntil", pair.getInSyncUntil());

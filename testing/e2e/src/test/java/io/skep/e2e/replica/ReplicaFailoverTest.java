@@ -33,6 +33,8 @@ final class ReplicaFailoverTest {
                 assertThat(cluster.lab.shell(standby, "ip -s xfrm state").expect())
                         .as("the sync was encrypted")
                         .containsPattern("lifetime current:\\s+[0-9]{8,}\\(bytes\\)");
+                assertThat(cluster.skep(1, "volume inspect " + VOLUME).expect())
+                        .containsPattern("\"Encrypted\": ?true");
                 assertThat(cluster.skep(1, "node preview-loss " + cluster.lab.name(first))
                                 .expect())
                         .containsPattern(VOLUME + " +returns");

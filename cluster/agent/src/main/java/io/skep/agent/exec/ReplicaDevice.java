@@ -50,10 +50,18 @@ public interface ReplicaDevice {
 
     Status status() throws IOException;
 
-    /** @param create whether a missing replica is created blank */
+    /**
+     * Brings the replica up, or gives it its disk back.
+     *
+     * @param create whether a missing replica is created blank
+     */
     void attach(long sizeBytes, boolean create) throws IOException;
 
-    /** @param discard whether this replica gives up its own writes if both have some */
+    /**
+     * Starts to connect to the peer.
+     *
+     * @param discard whether this replica gives up its own writes if both have some
+     */
     void connect(Peer peer, boolean discard) throws IOException;
 
     /** Drops the connection without telling the peer, so that a primary freezes. */
@@ -65,7 +73,11 @@ public interface ReplicaDevice {
     /** Completes the frozen writes without the peer. */
     void resume() throws IOException;
 
-    /** @param force whether an outdated replica may become the primary */
+    /**
+     * Makes the replica the primary.
+     *
+     * @param force whether an outdated replica may become the primary
+     */
     void promote(boolean force) throws IOException;
 
     /** Mounts the file system, and makes it the node's volume. */

@@ -43,7 +43,11 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
         STAYS_UP
     }
 
-    /** @param fix how to get a better outcome; may be empty */
+    /**
+     * What the loss of a node does to one service.
+     *
+     * @param fix how to get a better outcome; may be empty
+     */
     public record ServiceOutcome(String service, Outcome outcome, String reason, String fix) {}
 
     public static LossPreview of(ClusterState state, Node node, Instant now) {

@@ -20,7 +20,11 @@ import java.util.List;
 public final class ReplicaFindings {
     private ReplicaFindings() {}
 
-    /** @param visible the caller's view of the state */
+    /**
+     * Returns the findings about the volumes that a caller can see.
+     *
+     * @param visible the caller's view of the state
+     */
     public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
         List<StatusFinding> findings = new ArrayList<>();
         for (VolumeRecord volume : visible.volumes().values()) {

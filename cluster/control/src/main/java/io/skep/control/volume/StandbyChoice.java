@@ -120,7 +120,7 @@ final class StandbyChoice {
         VolumeRecord best = volumes.stream()
                 .filter(volume -> !Replicas.pair(volume).getStandbyId().isEmpty())
                 .min(Comparator.comparing((VolumeRecord volume) -> !Replicas.isInSync(volume))
-                        .thenComparing(volume -> -Replicas.pair(volume).getSizeBytes()))
+                        .thenComparingLong(volume -> -Replicas.pair(volume).getSizeBytes()))
                 .orElse(null);
         Node present =
                 best == null ? null : state.nodes().get(Replicas.pair(best).getStandbyId());
@@ -130,7 +130,7 @@ final class StandbyChoice {
         return state.nodes().values().stream()
                 .filter(node -> !node.getId().equals(group.sourceId()) && rejection(volumes, node) == null)
                 .min(Comparator.comparing((Node node) -> !Nodes.isAvailable(node) || isNeededForQuorum(state, node))
-                        .thenComparing(this::standbyCount)
+                        .thenComparingLong(this::standbyCount)
                         .thenComparing(Node::getId))
                 .orElse(present);
     }

@@ -23,22 +23,6 @@ public final class DrbdHost {
     private static final Path HANDLER_SETTING = Path.of("/sys/module/drbd/parameters/usermode_helper");
     private static final int HANDLER_LENGTH_MAX = 79;
 
-    /**
-     * Exit code 4 tells DRBD that the peer is outdated. A replica that has had an I/O error would call itself
-     * consistent after a reboot, so it is marked, unless it is a primary whose peer is no better.
-     */
-    private static final String HANDLER = """
-            #!/bin/sh
-            run=%s
-            case $1 in
-              fence-peer) [ -e "$run/$2.alone" ] && exit 4; exit 1 ;;
-              local-io-error)
-                line=$(grep "^ *${2#minor-}: " /proc/drbd)
-                case $line in *ro:Primary*/UpToDate\\ *|*ro:Secondary*) : >"$run/$2/%s" && sync "$run/$2/" ;; esac ;;
-            esac
-            exit 0
-            """;
-
     private final Path directory;
     private final Path runDirectory;
     private boolean prepared;
@@ -54,7 +38,11 @@ public final class DrbdHost {
         this.runDirectory = runDirectory;
     }
 
-    /** @param number unique among the replicas of this host */
+    /**
+     * Returns the resource of a replica, which need not exist yet.
+     *
+     * @param number unique among the replicas of this host
+     */
     public DrbdResource resource(String id, int number) throws IOException {
         if (!id.matches("[a-z0-9][a-z0-9-]{0,39}") || number < 0 || number >= ReplicaPorts.COUNT) {
             throw new IOException("invalid replica \"" + id + "\"");
@@ -112,7 +100,7 @@ public final class DrbdHost {
             throw new IOException("DRBD cannot run " + handler + ", whose path is too long; use a shorter data-root");
         }
         Path written = handler.resolveSibling("handler.new");
-        Files.writeString(written, HANDLER.formatted(ShellWords.quote(runDirectory.toString()), DrbdResource.FAILED));
+        Files.writeString(written, handlerScript(runDirectory));
         Files.setAttribute(written, "unix:mode", 0700);
         Files.move(written, handler, StandardCopyOption.ATOMIC_MOVE);
         if (!Files.isExecutable(handler)) {
@@ -120,5 +108,23 @@ public final class DrbdHost {
         }
         Files.writeString(HANDLER_SETTING, handler.toString());
         prepared = true;
+    }
+
+    /**
+     * Exit code 4 tells DRBD that the peer is outdated. A replica that has had an I/O error would call itself
+     * consistent after a reboot, so it is marked, unless it is a primary whose peer is no better.
+     */
+    private static String handlerScript(Path runDirectory) {
+        return """
+            #!/bin/sh
+            run=%s
+            case $1 in
+              fence-peer) [ -e "$run/$2.alone" ] && exit 4; exit 1 ;;
+              local-io-error)
+                line=$(grep "^ *${2#minor-}: " /proc/drbd)
+                case $line in *ro:Primary*/UpToDate\\ *|*ro:Secondary*) : >"$run/$2/%s" && sync "$run/$2/" ;; esac ;;
+            esac
+            exit 0
+            """.formatted(ShellWords.quote(runDirectory.toString()), DrbdResource.FAILED);
     }
 }

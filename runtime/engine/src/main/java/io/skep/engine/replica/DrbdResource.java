@@ -213,7 +213,11 @@ public final class DrbdResource {
         setup("resume-io", minor);
     }
 
-    /** @param force whether the replica counts as up to date, whatever it is */
+    /**
+     * Makes the resource the primary.
+     *
+     * @param force whether the replica counts as up to date, whatever it is
+     */
     public void promote(boolean force) throws IOException {
         setup(force ? new String[] {"primary", minor, "--force"} : new String[] {"primary", minor});
     }

@@ -115,13 +115,14 @@ final class Xfrm {
         unlimited(body, SELECTOR_BYTES);
         body.putInt(POLICY_PRIORITY, priority);
         body.put(POLICY_DIRECTION, (byte) selector.direction());
-        ByteBuffer template = body(64);
+        byte[] templateBytes = new byte[64];
+        ByteBuffer template = ByteBuffer.wrap(templateBytes).order(ByteOrder.nativeOrder());
         identify(template, 0, state);
         template.putShort(24, family(state.to()));
         template.put(28, state.from().getAddress());
         template.putInt(TEMPLATE_OWNER, owner);
         template.putInt(52, -1).putInt(56, -1).putInt(60, -1);
-        return message(PUT_POLICY, body).attribute(ATTRIBUTE_TEMPLATE, template.array());
+        return message(PUT_POLICY, body).attribute(ATTRIBUTE_TEMPLATE, templateBytes);
     }
 
     static NetlinkMessage deletePolicy(Selector selector) {

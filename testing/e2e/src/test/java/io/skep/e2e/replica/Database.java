@@ -5,10 +5,13 @@ import java.util.Locale;
 /** The databases of a {@link ReplicaCluster}. Each serves its command-line client on a port of its node. */
 enum Database {
     POSTGRES(
+            7001,
             "SELECT 'ok' FROM bt_index_check('ledger_pkey', true) WHERE NOT EXISTS (SELECT FROM verify_heapam('ledger'));",
             "ok"),
-    MARIADB("CHECK TABLE ledger EXTENDED;", "test.ledger\tcheck\tstatus\tOK"),
-    SQLITE("PRAGMA integrity_check;", "ok");
+    MARIADB(7002, "CHECK TABLE ledger EXTENDED;", "test.ledger\tcheck\tstatus\tOK"),
+    SQLITE(7003, "PRAGMA integrity_check;", "ok");
+
+    private final int port;
 
     /** The database's own check of its files. */
     final String check;
@@ -16,7 +19,8 @@ enum Database {
     /** What that prints if they are intact. */
     final String intact;
 
-    Database(String check, String intact) {
+    Database(int port, String check, String intact) {
+        this.port = port;
         this.check = check;
         this.intact = intact;
     }
@@ -32,6 +36,6 @@ enum Database {
     }
 
     int port() {
-        return 7001 + ordinal();
+        return port;
     }
 }

@@ -126,9 +126,8 @@ final class ReplicaCampaign {
             return List.of();
         } catch (AssertionError e) {
             log("FOUND in " + round + ": " + e.getMessage());
-            for (int guest : ReplicaCluster.GUESTS) {
-                log(cluster.pair(guest, Database.values()[guest - 1].fullName()).toString());
-            }
+            cluster.databases.forEach(
+                    database -> log(cluster.pair(1, database.fullName()).toString()));
             return List.of(round);
         } finally {
             writers.forEach(RowWriter::close);

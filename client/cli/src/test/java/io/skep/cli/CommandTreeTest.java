@@ -71,6 +71,7 @@ class CommandTreeTest {
             "volume move",
             "volume release",
             "volume rename",
+            "volume replicate",
             "volume restore",
             "volume rm");
 

@@ -339,6 +339,14 @@ public final class RestartSupervisor implements Loop {
                 && startAt(state, service, task).isAfter(now);
     }
 
+    /** The task of a former primary can write nothing, and its node may have shut down without reporting it. */
+    private static boolean hasLostReplica(ClusterState state, Task task) {
+        return task.getVolumeClaimsList().stream()
+                .filter(claim -> !claim.getReplicaId().isEmpty())
+                .map(claim -> state.volumes().get(claim.getName()))
+                .anyMatch(volume -> volume != null && !volume.getNodeId().equals(task.getNodeId()));
+    }
+
     /** Returns when a replacement may start. */
     public Instant startAt(ClusterState state, Service service, Task task) {
         Instant created = TaskStates.createdAt(task);
@@ -349,7 +357,9 @@ public final class RestartSupervisor implements Loop {
                 break;
             }
             predecessor = other;
-            if (other.getDesiredStateValue() > TaskState.RUNNING_VALUE && !TaskStates.isStopped(state, other)) {
+            if (other.getDesiredStateValue() > TaskState.RUNNING_VALUE
+                    && !TaskStates.isStopped(state, other)
+                    && !hasLostReplica(state, other)) {
                 startAt = created.plus(STOP_WAIT_MAX);
             }
         }

@@ -57,6 +57,18 @@ final class ReplicatedVolumesTest {
     }
 
     @Test
+    void afterAShutdownTheTaskStartsBeforeTheOldNodeIsDown() {
+        deployInSync("data");
+        nodes.report(nodes.operation("data", Role.PRIMARY), Event.UNAVAILABLE, "");
+        nodes.report(nodes.operation("data", Role.STANDBY), Event.FENCED, "");
+        for (int step = 0; step < 10; step++) {
+            cluster().agentsStep(task -> !task.getNodeId().equals("a"));
+            cluster().advanceWithoutAgents(Duration.ofSeconds(1));
+        }
+        assertThat(nodes.nodesOf("db")).contains("b");
+    }
+
+    @Test
     void aReplicaAvoidsPublishedPorts() {
         nodes.deploy("web", "pinned", "pages");
         nodes.update(

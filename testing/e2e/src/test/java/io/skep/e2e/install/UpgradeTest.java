@@ -1,8 +1,8 @@
 package io.skep.e2e.install;
 
-import io.skep.common.label.SkepLabel;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.FailureDiagnostics;

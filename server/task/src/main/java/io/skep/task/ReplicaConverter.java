@@ -29,6 +29,9 @@ import java.util.concurrent.locks.Lock;
 final class ReplicaConverter implements VolumeWorker {
     private static final Duration MOUNT_POLL = Duration.ofMillis(500);
 
+    /** The name of a lock, which is no replica's ID. */
+    private static final String CREATION = "/creation";
+
     private final VolumeOperation operation;
     private final EngineReplicas replicas;
     private final VolumePasses passes;
@@ -76,13 +79,7 @@ final class ReplicaConverter implements VolumeWorker {
                 Path.of(passes.requireVolumes().getFirst().getMountpoint()).getParent());
         replica.down();
         AtomicFiles.deleteTree(resource.directory());
-        resource.attach(Math.max(pair.getSizeBytes(), EngineReplica.sizeFor(ReplicaData.footprintBytes(home))), true);
-        // The replica is blank, and has no peer yet.
-        resource.promote(true);
-        resource.format();
-        if (!resource.mount()) {
-            throw new IOException("mounting the new replica takes too long");
-        }
+        create(resource, Math.max(pair.getSizeBytes(), EngineReplica.sizeFor(ReplicaData.footprintBytes(home))));
         Path staging = Files.createDirectory(resource.mountPoint().resolve(".conversion"));
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(copy(home, staging))) {
             for (Path entry : entries) {
@@ -92,6 +89,22 @@ final class ReplicaConverter implements VolumeWorker {
         AtomicFiles.deleteTree(staging);
         DiskSync.fileSystem(resource.mountPoint());
         AtomicFiles.write(done, new byte[0]);
+    }
+
+    /** One at a time, because a stack's worth of them would make a small node miss its heartbeats. */
+    private void create(DrbdResource resource, long sizeBytes) throws IOException, InterruptedException {
+        Lock lock = replicas.lock(CREATION);
+        try {
+            resource.attach(sizeBytes, true);
+            // The replica is blank, and has no peer yet.
+            resource.promote(true);
+            resource.format();
+            while (!resource.mount()) {
+                Thread.sleep(MOUNT_POLL);
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void export(DrbdResource resource, ReplicaPair pair) throws IOException, TaskFailure, InterruptedException {

@@ -26,8 +26,10 @@ final class ReplicaBenchmark {
             cluster.form();
             cluster.deploy(1, "replicated", "1", "").expect();
             ReplicaBenchmark benchmark = new ReplicaBenchmark(cluster);
-            benchmark.compareRates();
-            benchmark.measureGaps();
+            if (!List.of(arguments).contains("memory")) {
+                benchmark.compareRates();
+                benchmark.measureGaps();
+            }
             benchmark.measureMemory();
         }
     }

@@ -58,7 +58,8 @@ public final class Main implements Runnable {
         this.spec = CommandSpec.create();
     }
 
-    public static void main(String[] arguments) throws InterruptedException {
+    public static void main(String[] typed) throws InterruptedException {
+        String[] arguments = LeadingOptions.moveToCommand(typed);
         ClientStartup.configure(GlobalOptions.subcommand(arguments));
         Thread preload = ClientStartup.preload();
         CommandContext terminal = CommandContext.system();
@@ -68,7 +69,8 @@ public final class Main implements Runnable {
         ClientStartup.exit(execute(command, terminal, arguments));
     }
 
-    public static int run(CommandContext terminal, String... arguments) {
+    public static int run(CommandContext terminal, String... typed) {
+        String[] arguments = LeadingOptions.moveToCommand(typed);
         return execute(commandLine(terminal, arguments), terminal, arguments);
     }
 

@@ -3,6 +3,7 @@ package io.skep.cli.stack;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackPlanner;
+import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The options that say which Compose files make a stack, and how to read them. */
-final class StackFileOptions {
+public final class StackFileOptions {
     private static final Path HERE = Path.of("");
 
     @Parameters(
@@ -88,6 +89,36 @@ final class StackFileOptions {
                     "Mounted file or directory whose content replaces that in its volume; the replaced files are kept aside")
     private List<String> overwrite = new ArrayList<>();
 
+    StackFileOptions() {}
+
+    public StackFileOptions(List<String> files, @Nullable Path directory, List<String> variableFiles) {
+        this.files = files;
+        this.directory = directory;
+        this.variableFiles = variableFiles;
+    }
+
+    /** Returns the name under which the files are deployed, or null if there are none. They need not be complete. */
+    public @Nullable String projectName(Map<String, String> environment) throws IOException {
+        Diagnostics diagnostics = new Diagnostics();
+        if (files.isEmpty() && directory == null) {
+            ProjectFiles here = new LocalProjectFiles(HERE);
+            if (ComposeFiles.defaults(here).isEmpty()) {
+                Map<String, String> variables;
+                try {
+                    variables = ComposeFiles.variables(here, read(variableFiles), environment, diagnostics);
+                } catch (ComposeException e) {
+                    // Outside a project, .env belongs to some other program.
+                    variables = environment;
+                }
+                if (ComposeFiles.listed(variables, File.pathSeparator).isEmpty()) {
+                    String given = variables.getOrDefault(ComposeLoader.PROJECT_NAME, "");
+                    return given.isEmpty() ? null : given;
+                }
+            }
+        }
+        return ComposeLoader.name(input(environment, diagnostics), diagnostics);
+    }
+
     ComposeProject load(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
         return load(environment, List.of(), diagnostics);
     }
@@ -95,6 +126,10 @@ final class StackFileOptions {
     /** Reads the files, with the profiles of these services active too. */
     ComposeProject load(Map<String, String> environment, List<String> services, Diagnostics diagnostics)
             throws IOException {
+        return ComposeLoader.load(input(environment, diagnostics), services, diagnostics);
+    }
+
+    private ComposeInput input(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
         List<ComposeSource> variableSources = read(variableFiles);
         Map<String, String> variables = environment;
         List<String> paths = files;
@@ -108,17 +143,14 @@ final class StackFileOptions {
         Path first = Path.of(paths.getFirst());
         Path parent = Files.isRegularFile(first) && !first.startsWith("/dev") ? first.getParent() : null;
         Path base = directory != null ? directory : Objects.requireNonNullElse(parent, HERE);
-        return ComposeLoader.load(
-                new ComposeInput(
-                        name,
-                        read(paths),
-                        new LocalProjectFiles(base),
-                        variableSources,
-                        variables,
-                        Set.copyOf(profiles),
-                        Set.copyOf(ignored)),
-                services,
-                diagnostics);
+        return new ComposeInput(
+                name,
+                read(paths),
+                new LocalProjectFiles(base),
+                variableSources,
+                variables,
+                Set.copyOf(profiles),
+                Set.copyOf(ignored));
     }
 
     /** Converts a project for the cluster's present stack: these services, or all if there are none. */

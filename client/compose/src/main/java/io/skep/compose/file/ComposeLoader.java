@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Combines the files of a project: variables, overrides, {@code include}, {@code extends} and profiles. */
 public final class ComposeLoader {
     private static final int DEPTH_MAX = 16;
-    private static final String PROJECT_NAME = "COMPOSE_PROJECT_NAME";
+    public static final String PROJECT_NAME = "COMPOSE_PROJECT_NAME";
     private static final List<String> WORKLOADS = List.of("services", "jobs");
 
     /** What a job does not take from a service that it extends. */
@@ -63,21 +63,41 @@ public final class ComposeLoader {
         }
     }
 
+    /** Returns the default name of a project, without resolving its services. */
+    public static String name(ComposeInput input, Diagnostics diagnostics) throws ComposeException {
+        try {
+            ComposeLoader loader = new ComposeLoader(input, diagnostics);
+            String name = loader.defaultName(loader.projectVariables());
+            diagnostics.requireNoErrors();
+            return name;
+        } catch (YamlException e) {
+            diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
+            throw new ComposeException(diagnostics.all());
+        }
+    }
+
     /** Parses a file of variables on its own. */
     public static Map<String, String> parseVariables(ComposeSource source, Diagnostics diagnostics)
             throws YamlException {
         return new DotEnv(source, Map.<String, String>of()::get, diagnostics, new LoadBudget()).parse(false);
     }
 
-    private ComposeProject load(List<String> named) throws YamlException {
-        YamlPosition start = new YamlPosition(input.sources().getFirst().name(), 1);
-        ComposeNode origin = new ComposeNode(ComposeKey.ROOT, "", start, null);
-        Map<String, String> variables = variables(
+    private YamlPosition start() {
+        return new YamlPosition(input.sources().getFirst().name(), 1);
+    }
+
+    private Map<String, String> projectVariables() throws YamlException {
+        ComposeNode origin = new ComposeNode(ComposeKey.ROOT, "", start(), null);
+        return variables(
                 input.variableFiles().isEmpty() ? dotEnv(origin, ".") : input.variableFiles(), input.environment());
+    }
+
+    private ComposeProject load(List<String> named) throws YamlException {
+        Map<String, String> variables = projectVariables();
         String defaultName = defaultName(variables);
         String name = input.name().isEmpty() ? defaultName : input.name();
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9_-]*")) {
-            throw start.error("invalid stack name \"" + name + "\": expected letters, digits, - and _");
+            throw start().error("invalid stack name \"" + name + "\": expected letters, digits, - and _");
         }
         variables.put(PROJECT_NAME, name);
         ComposeNode root = withJobsAsServices(read(input.sources(), ".", variables));

@@ -15,7 +15,8 @@ final class HelpLayout {
                     "Monitor and troubleshoot",
                     List.of("status", "why", "notify", "top", "dashboard", "net", "doctor")),
             new Section("Manage data", List.of("volume", "backup")),
-            new Section("Manage the cluster", List.of("cluster", "node", "address", "devices", "access", "certs")),
+            new Section(
+                    "Manage the cluster", List.of("cluster", "node", "address", "devices", "user", "access", "certs")),
             new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
 
     private record Section(String heading, List<String> commands) {}

@@ -26,6 +26,7 @@ import io.skep.cli.status.StatusCommand;
 import io.skep.cli.status.TopCommand;
 import io.skep.cli.status.WhyCommand;
 import io.skep.cli.update.ImageUpdateCommand;
+import io.skep.cli.user.UserCommand;
 import io.skep.cli.volume.VolumeCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -115,6 +116,7 @@ public final class Main implements Runnable {
 
     private static Map<String, Supplier<CommandLine>> subcommands(CommandContext raw, CommandContext terminal) {
         Map<String, Supplier<CommandLine>> all = new LinkedHashMap<>();
+        all.put("user", () -> UserCommand.commandLine(terminal));
         all.put("access", () -> AccessCommand.commandLine(terminal));
         all.put("address", () -> AddressCommand.commandLine(terminal));
         all.put("backup", () -> BackupCommand.commandLine(terminal));

@@ -29,6 +29,7 @@ import io.skep.api.follow.WebhookEndpoint;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
+import io.skep.api.login.UserEndpoints;
 import io.skep.api.proxy.ProxyCertificateEndpoints;
 import io.skep.api.proxy.ProxyEndpoints;
 import io.skep.api.remote.ClusterBuildNodes;
@@ -237,6 +238,7 @@ public final class Routes {
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);
         new DashboardEndpoints(clusterProvider).addTo(router);
+        new UserEndpoints(clusterProvider).addTo(router);
         new SecretEndpoints(clusterProvider).addTo(router);
         new RotationEndpoints(clusterProvider).addTo(router);
         new BalanceEndpoints(clusterProvider).addTo(router);

@@ -227,6 +227,26 @@ public final class CertificateDirectory {
     }
 
     /**
+     * Issues a client certificate for a cluster, and keeps no copy of it.
+     *
+     * @param endpoint such as {@code tcp://10.0.0.1:2376}
+     */
+    public ContextFile issueContext(String user, String cluster, String endpoint, Instant now)
+            throws CredentialException {
+        CertificateOptions options = CertificateOptions.defaults();
+        KeyPair keyPair = newKey(options);
+        X509Certificate certificate =
+                authority().issueClient(user, List.of(), keyPair.getPublic(), options.validity(), now);
+        return new ContextFile(DockerContext.encode(
+                cluster,
+                "Skep cluster " + cluster,
+                endpoint,
+                authority().certificatePem(),
+                Certificates.encode(List.of(certificate)),
+                ByteString.copyFromUtf8(PrivateKeys.encode(keyPair.getPrivate()))));
+    }
+
+    /**
      * Issues a server and a client certificate for each host. Hosts that already have certificates for the same
      * addresses are skipped. Nothing is written if any host is rejected.
      *

@@ -12,8 +12,8 @@ import java.util.Map;
  * certificate, key and CA certificate.
  */
 final class DockerContext {
-    private static final String META = "meta.json";
-    private static final String TLS = "tls/docker/";
+    static final String META = "meta.json";
+    static final String TLS = "tls/docker/";
     private static final int BLOCK = 512;
 
     private DockerContext() {}
@@ -86,7 +86,7 @@ final class DockerContext {
         System.arraycopy(bytes, 0, header, offset, bytes.length);
     }
 
-    private static Map<String, ByteString> decode(ByteString archive, String what) throws CredentialException {
+    static Map<String, ByteString> decode(ByteString archive, String what) throws CredentialException {
         Map<String, ByteString> files = new LinkedHashMap<>();
         byte[] bytes = archive.toByteArray();
         int at = 0;

@@ -1,7 +1,6 @@
 package io.skep.cli.certs;
 
 import io.skep.certs.CredentialException;
-import io.skep.certs.TextDecoder;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.certs.api.CertificateOptions;
 import io.skep.certs.api.HostAddress;
@@ -11,7 +10,6 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.JsonFields;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +20,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -41,7 +38,6 @@ import picocli.CommandLine.Spec;
         footer = "skep certs init --passphrase",
         mixinStandardHelpOptions = true)
 public final class CertsCommand implements Runnable {
-    private static final String PASSPHRASE_VARIABLE = "SKEP_CA_PASSPHRASE";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -61,72 +57,6 @@ public final class CertsCommand implements Runnable {
     @Override
     public void run() {
         spec.commandLine().usage(spec.commandLine().getOut());
-    }
-
-    /** Options for the certificate directory and the passphrase of its CA key. */
-    private static final class DirectoryOptions {
-        @Option(
-                names = "--dir",
-                paramLabel = "DIR",
-                description = "Directory of the CA and its certificates (default: ./skep-certs; if that has no CA, all"
-                        + " commands but init use the one that skep cluster apply created)")
-        private @Nullable Path directory;
-
-        @Option(
-                names = "--passphrase-file",
-                paramLabel = "FILE",
-                description = "File with the passphrase of the CA key on its first line (default: read "
-                        + PASSPHRASE_VARIABLE + ", or prompt)")
-        private @Nullable Path passphraseFile;
-
-        CaLocation locate(CommandContext terminal) throws IOException {
-            return directory == null ? CaLocation.find(terminal, CaLocation.LOCAL) : new CaLocation(directory, "");
-        }
-
-        CertificateDirectory open(CommandContext terminal) throws CredentialException, IOException {
-            return open(terminal, locate(terminal));
-        }
-
-        CertificateDirectory open(CommandContext terminal, CaLocation location) throws CredentialException {
-            return CertificateDirectory.open(location.directory(), keyFile -> {
-                char[] given = configuredPassphrase(terminal);
-                return given != null ? given : terminal.secrets().prompt("Passphrase for " + keyFile);
-            });
-        }
-
-        /** The passphrase from the file or the environment; null when there is none. */
-        char @Nullable [] configuredPassphrase(CommandContext terminal) throws CredentialException {
-            String text = terminal.environment().get(PASSPHRASE_VARIABLE);
-            String origin = "environment variable " + PASSPHRASE_VARIABLE;
-            if (passphraseFile != null) {
-                origin = passphraseFile.toString();
-                text = readFirstLine(passphraseFile);
-            }
-            if (text == null) {
-                return null;
-            }
-            return requireNonEmpty(text.toCharArray(), origin);
-        }
-
-        private static String readFirstLine(Path file) throws CredentialException {
-            try {
-                return TextDecoder.decode(Files.readAllBytes(file))
-                        .lines()
-                        .findFirst()
-                        .orElse("");
-            } catch (NoSuchFileException e) {
-                throw new CredentialException("passphrase file " + file + " does not exist", e);
-            } catch (IOException e) {
-                throw new CredentialException("failed to read passphrase file " + file + " as text", e);
-            }
-        }
-
-        static char[] requireNonEmpty(char[] passphrase, String origin) throws CredentialException {
-            if (passphrase.length == 0) {
-                throw new CredentialException("invalid passphrase from " + origin + ": it must not be empty");
-            }
-            return passphrase;
-        }
     }
 
     /** Options for issuing certificates. */
@@ -186,7 +116,7 @@ public final class CertsCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DirectoryOptions place = new DirectoryOptions();
+        private CaOptions place = new CaOptions();
 
         @Option(names = "--passphrase", description = "Prompt for a passphrase and encrypt the CA key with it")
         private boolean askPassphrase;
@@ -211,7 +141,7 @@ public final class CertsCommand implements Runnable {
             if (passphrase == null && askPassphrase) {
                 passphrase = askTwice();
             }
-            Path directory = Objects.requireNonNullElse(place.directory, CaLocation.LOCAL);
+            Path directory = place.newDirectory();
             CertificateDirectory.create(
                     directory,
                     rsa,
@@ -232,8 +162,8 @@ public final class CertsCommand implements Runnable {
         }
 
         private char[] askTwice() throws CredentialException {
-            char[] first = DirectoryOptions.requireNonEmpty(
-                    terminal.secrets().prompt("Passphrase for the CA key"), "the prompt");
+            char[] first =
+                    CaOptions.requireNonEmpty(terminal.secrets().prompt("Passphrase for the CA key"), "the prompt");
             if (!Arrays.equals(first, terminal.secrets().prompt("Repeat the passphrase"))) {
                 throw new CredentialException("the passphrases do not match; nothing was created");
             }
@@ -251,7 +181,7 @@ public final class CertsCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DirectoryOptions place = new DirectoryOptions();
+        private CaOptions place = new CaOptions();
 
         @Mixin
         private IssueOptions making = new IssueOptions();
@@ -294,7 +224,7 @@ public final class CertsCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DirectoryOptions place = new DirectoryOptions();
+        private CaOptions place = new CaOptions();
 
         @Mixin
         private IssueOptions making = new IssueOptions();
@@ -357,7 +287,7 @@ public final class CertsCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DirectoryOptions place = new DirectoryOptions();
+        private CaOptions place = new CaOptions();
 
         @Mixin
         private IssueOptions making = new IssueOptions();
@@ -402,7 +332,7 @@ public final class CertsCommand implements Runnable {
         private FormatOption format = new FormatOption();
 
         @Mixin
-        private DirectoryOptions place = new DirectoryOptions();
+        private CaOptions place = new CaOptions();
 
         private Show(CommandContext terminal) {
             this.terminal = terminal;
@@ -447,7 +377,7 @@ public final class CertsCommand implements Runnable {
         private final CommandContext terminal;
 
         @Mixin
-        private DirectoryOptions place = new DirectoryOptions();
+        private CaOptions place = new CaOptions();
 
         @Parameters(paramLabel = "NAME", arity = "0..*", description = "Host or client names")
         private List<String> names = new ArrayList<>();

@@ -38,7 +38,10 @@ final class DashboardInviteCommand implements Callable<Integer> {
     @Parameters(paramLabel = "USER", description = "Name of the user")
     private String user = "";
 
-    @Option(names = "--role", paramLabel = "ROLE", description = "viewer, operator or admin (default: viewer)")
+    @Option(
+            names = "--role",
+            paramLabel = "ROLE",
+            description = "guest (only apps behind the login), viewer, operator or admin (default: viewer)")
     private String role = "viewer";
 
     @Option(names = "--stack", paramLabel = "STACK", description = "Limit the role to this stack (repeatable)")

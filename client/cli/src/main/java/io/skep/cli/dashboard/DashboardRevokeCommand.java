@@ -32,6 +32,7 @@ final class DashboardRevokeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         daemon.api().delete(DashboardCommand.LOGINS + "/" + ApiRequest.encode(name));
+        daemon.awaitApplied("access");
         terminal.out().println("Revoked " + name + ".");
         return CommandLine.ExitCode.OK;
     }

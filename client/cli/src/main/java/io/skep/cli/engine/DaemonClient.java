@@ -91,6 +91,11 @@ public final class DaemonClient {
         return DockerConfigDirectory.of(terminal.environment()).isOfAppliedCluster(dialer().preferred());
     }
 
+    /** Returns the name of the cluster whose context is used, or an empty string. */
+    public String clusterName() throws IOException {
+        return dialer().preferred().cluster();
+    }
+
     /** Stops connecting through an IP address that is about to go away. Returns false if there is no other way. */
     public boolean avoid(String address) throws IOException {
         return dialer().avoid(address);

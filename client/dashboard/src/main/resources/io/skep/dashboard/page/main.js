@@ -40,6 +40,7 @@ const VIEWS = new Map([
   ['resources', { section: 'resources', load: () => import('./views/resources.js') }],
   ['updates', { section: 'updates', load: () => import('./views/updates.js') }],
   ['notifications', { section: 'notifications', load: () => import('./views/notifications.js') }],
+  ['users', { section: 'users', load: () => import('./views/users.js') }],
   ['events', { section: 'events', load: () => import('./views/events.js') }],
 ]);
 
@@ -94,6 +95,9 @@ function onKey(event) {
   }
 }
 
+/** On a phone, the menu is one row that scrolls. */
+const revealSection = () => document.querySelector('#sidebar [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+
 addEventListener('keydown', onKey);
 addEventListener('hashchange', () => {
   document.querySelector('dialog')?.close();
@@ -101,7 +105,7 @@ addEventListener('hashchange', () => {
   content.focus({ preventScroll: true });
   scrollTo(0, 0);
   draw();
-  document.querySelector('#sidebar [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  revealSection();
 });
 byId('skip').addEventListener('click', (event) => {
   event.preventDefault();
@@ -113,4 +117,5 @@ followUsage();
 enableHighlighting();
 onRedraw(draw);
 draw();
+revealSection();
 setInterval(redraw, TICK_MILLIS);

@@ -1,6 +1,8 @@
 package io.skep.provision.apply;
 
+import io.skep.certs.CredentialException;
 import io.skep.certs.PrivateFiles;
+import io.skep.certs.api.ContextFile;
 import io.skep.common.Digests;
 import io.skep.common.JsonView;
 import io.skep.http.JsonText;
@@ -82,6 +84,24 @@ public final class DockerContexts {
             PrivateFiles.write(
                     tls(name).resolve(file), Files.readAllBytes(client.resolve(file)), PrivateFiles.Readers.OWNER);
         }
+        writeMetadata(name, endpoint);
+    }
+
+    /** Stores a user's file as the cluster's context. It replaces only a context of the same user and CA. */
+    public void importFile(ContextFile file, String endpoint) throws IOException, CredentialException {
+        if (all().containsKey(cluster) && !file.renews(tls(cluster))) {
+            throw new IOException("the context " + cluster
+                    + " already exists for another user or cluster; choose another name with --name");
+        }
+        PrivateFiles.createDirectory(tls(cluster));
+        for (String name : TLS_FILES) {
+            PrivateFiles.write(
+                    tls(cluster).resolve(name), file.tlsFile(name).toByteArray(), PrivateFiles.Readers.OWNER);
+        }
+        writeMetadata(cluster, endpoint);
+    }
+
+    private void writeMetadata(String name, String endpoint) throws IOException {
         Map<String, Object> context = Map.of(
                 "Name", name,
                 "Metadata", Map.of("Description", description),

@@ -1,12 +1,15 @@
 package io.skep.control.command;
 
 import io.skep.common.ControlCharacters;
+import io.skep.common.network.UserNames;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.Grants;
+import io.skep.control.login.UserCredential;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
+import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Access;
@@ -15,8 +18,10 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
+import io.skep.wire.DashboardLogin;
 import io.skep.wire.RevokedCertificate;
 import io.skep.wire.UpdateAccess;
+import io.skep.wire.UserCertificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -25,6 +30,7 @@ import java.util.stream.Stream;
 /** Handles changes to the access control rules. Rejects a change that would lock out its caller. */
 final class AccessCommands {
     private static final int RULES_MAX = 1000;
+    private static final int ISSUED_MAX = 1000;
     private static final int REVOKED_MAX = 10_000;
     private static final int PARTS_MAX = 100;
     private static final int TEXT_LENGTH_MAX = 256;
@@ -36,12 +42,20 @@ final class AccessCommands {
         UpdateAccess change = command.getUpdateAccess();
         Cluster cluster = Lookups.requireCluster(transaction.state());
         Access next = apply(cluster.getAccess(), change);
+        List<DashboardLogin> logins =
+                change.hasRemoveUser() ? loginsOf(transaction.state(), change.getRemoveUser()) : List.of();
+        if (change.hasRemoveUser() && logins.isEmpty() && next.equals(cluster.getAccess())) {
+            throw new CommandException(
+                    Code.NOT_FOUND,
+                    "user " + change.getRemoveUser() + " not found; list the users with \"skep user ls\"");
+        }
         CallerPermissions rights = CallerPermissions.of(next, command.getCaller());
         if (command.hasCaller() && !rights.isAdministrator()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     "this change would lock you out: " + lockoutHint(rights, command.getCaller()));
         }
+        logins.forEach(login -> transaction.remove(Kind.DASHBOARD_LOGIN, login.getId()));
         return CommandResults.of(transaction.put(
                 Kind.CLUSTER, cluster.toBuilder().setAccess(next).build()));
     }
@@ -63,12 +77,60 @@ final class AccessCommands {
             case GRANT -> grant(access, change.getGrant());
             case REVOKE -> revoke(access, change.getRevoke());
             case REVOKE_CERTIFICATE -> revoke(access, change.getRevokeCertificate());
+            case ADD_USER -> addUser(access, change.getAddUser());
+            case REMOVE_USER -> removeUser(access, change.getRemoveUser());
             case CHANGE_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,
                         "the leader does not support this access control change;"
                                 + " run the same Skep version on all managers");
         };
+    }
+
+    /** Enables access control, without which the new certificate would be an administrator's. */
+    private static Access addUser(Access access, UpdateAccess.AddUser user) {
+        checkFingerprint(user.getFingerprint());
+        String name = user.getRule().getSubject();
+        if (!UserNames.isValid(name)) {
+            throw invalid("invalid user name: expected " + UserNames.EXPECTED);
+        }
+        if (access.getIssuedCount() >= ISSUED_MAX) {
+            throw invalid("limit of " + ISSUED_MAX + " user certificates reached; remove some with \"skep user rm\"");
+        }
+        return grant(withoutRules(access, name), user.getRule()).toBuilder()
+                .setEnabled(true)
+                .addIssued(UserCertificate.newBuilder().setUser(name).setFingerprint(user.getFingerprint()))
+                .build();
+    }
+
+    private static Access removeUser(Access access, String name) {
+        Access next = withoutRules(access, name);
+        for (UserCertificate each : access.getIssuedList()) {
+            if (each.getUser().equals(name) || UserCredential.idOf(each).equals(name)) {
+                next = revoke(
+                        next,
+                        RevokedCertificate.newBuilder()
+                                .setName(each.getUser())
+                                .setFingerprint(each.getFingerprint())
+                                .build());
+            }
+        }
+        return next;
+    }
+
+    private static List<DashboardLogin> loginsOf(ClusterState state, String name) {
+        return state.dashboardLogins().values().stream()
+                .filter(login -> login.getUser().equals(name) || login.getId().equals(name))
+                .toList();
+    }
+
+    private static Access withoutRules(Access access, String subject) {
+        return access.toBuilder()
+                .clearRules()
+                .addAllRules(access.getRulesList().stream()
+                        .filter(rule -> !rule.getSubject().equals(subject))
+                        .toList())
+                .build();
     }
 
     private static Access grant(Access access, AccessRule rule) {
@@ -146,21 +208,23 @@ final class AccessCommands {
     }
 
     private static Access revoke(Access access, String subject) {
-        List<AccessRule> left = access.getRulesList().stream()
-                .filter(rule -> !rule.getSubject().equals(subject))
-                .toList();
-        if (left.size() == access.getRulesCount()) {
+        Access left = withoutRules(access, subject);
+        if (left.equals(access)) {
             throw new CommandException(
                     Code.NOT_FOUND, "no access rule found for " + subject + "; list the rules with \"skep access ls\"");
         }
-        return access.toBuilder().clearRules().addAllRules(left).build();
+        return left;
     }
 
-    private static Access revoke(Access access, RevokedCertificate certificate) {
-        if (!FINGERPRINT.matcher(certificate.getFingerprint()).matches()) {
+    private static void checkFingerprint(String fingerprint) {
+        if (!FINGERPRINT.matcher(fingerprint).matches()) {
             throw invalid(
                     "invalid certificate fingerprint: expected a SHA-256 hash of 64 lowercase hexadecimal digits");
         }
+    }
+
+    private static Access revoke(Access access, RevokedCertificate certificate) {
+        checkFingerprint(certificate.getFingerprint());
         if (!certificate.getName().isEmpty()) {
             checkText(certificate.getName());
         }
@@ -172,7 +236,13 @@ final class AccessCommands {
             throw invalid("limit of " + REVOKED_MAX + " revoked certificates reached; switch to a new CA"
                     + " (skep certs init --dir DIRECTORY)");
         }
-        return access.toBuilder().addRevoked(certificate).build();
+        return access.toBuilder()
+                .addRevoked(certificate)
+                .clearIssued()
+                .addAllIssued(access.getIssuedList().stream()
+                        .filter(each -> !each.getFingerprint().equals(certificate.getFingerprint()))
+                        .toList())
+                .build();
     }
 
     private static CommandException invalid(String text) {

@@ -2,6 +2,7 @@ package io.skep.control.command;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.Times;
+import io.skep.common.network.UserNames;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -19,7 +20,6 @@ import io.skep.wire.UpdateDashboardLogins;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Handles the dashboard's address, invitations, passkeys and sessions. A cluster has at most {@value #LOGINS_MAX}
@@ -30,7 +30,6 @@ final class DashboardLoginCommands {
     private static final int SESSIONS_MAX = 16;
     private static final Duration INVITATION_LIFETIME_MAX = Duration.ofDays(7);
     private static final Duration SESSION_LIFETIME_MAX = Duration.ofDays(90);
-    private static final Pattern USER = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@-]{0,63}");
 
     private final Transaction transaction;
     private final Instant now;
@@ -44,6 +43,7 @@ final class DashboardLoginCommands {
         DashboardLoginCommands commands = new DashboardLoginCommands(transaction, now);
         switch (change.getChangeCase()) {
             case INVITE -> commands.invite(change.getInvite());
+            case ADD_TOKEN -> commands.addToken(change.getAddToken());
             case REGISTER -> commands.register(change.getRegister());
             case LOG_IN -> commands.logIn(change.getLogIn());
             case LOG_OUT -> commands.logOut(change.getLogOut());
@@ -57,22 +57,19 @@ final class DashboardLoginCommands {
 
     private void invite(UpdateDashboardLogins.Invite invite) {
         DashboardLogin login = invite.getLogin();
-        if (!USER.matcher(login.getUser()).matches()) {
+        checkNew(login);
+        if (!DashboardLogins.isGuest(login)) {
+            AccessCommands.check(DashboardLogins.caller(login).getLoginRule());
+        } else if (login.getStacksCount() + login.getAllowedCount() > 0) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
-                    "invalid user name: expected 1 to 64 letters, digits and the characters ._@-,"
-                            + " starting with a letter or digit");
+                    "the guest role cannot have a scope or --allow values;"
+                            + " each app names its users in its login label");
         }
-        AccessCommands.check(DashboardLogins.caller(login).getLoginRule());
         List<String> allowed =
                 login.getAllowedList().stream().map(AccessCommands::validated).toList();
         checkLifetime("invitation", invite.getLifetime().getSeconds(), INVITATION_LIFETIME_MAX);
         checkLifetime("session", login.getSessionLifetime().getSeconds(), SESSION_LIFETIME_MAX);
-        if (DashboardLogins.usable(transaction.state(), now).count() >= LOGINS_MAX) {
-            throw new CommandException(
-                    Code.INVALID_ARGUMENT,
-                    "limit of " + LOGINS_MAX + " dashboard logins reached; remove some with \"skep dashboard revoke\"");
-        }
         for (DashboardLogin other : transaction.state().dashboardLogins().values()) {
             if (other.hasInvitation() && !DashboardLogins.isValid(other.getInvitation(), now)) {
                 transaction.remove(Kind.DASHBOARD_LOGIN, other.getId());
@@ -83,6 +80,22 @@ final class DashboardLoginCommands {
                 .addAllAllowed(allowed)
                 .setInvitation(token(
                         login.getInvitation().getHash(), invite.getLifetime().getSeconds())));
+    }
+
+    private void addToken(DashboardLogin login) {
+        checkNew(login);
+        put(login.toBuilder());
+    }
+
+    private void checkNew(DashboardLogin login) {
+        if (!UserNames.isValid(login.getUser())) {
+            throw new CommandException(Code.INVALID_ARGUMENT, "invalid user name: expected " + UserNames.EXPECTED);
+        }
+        if (DashboardLogins.usable(transaction.state(), now).count() >= LOGINS_MAX) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "limit of " + LOGINS_MAX + " dashboard logins reached; remove some with \"skep dashboard revoke\"");
+        }
     }
 
     private static void checkLifetime(String what, long seconds, Duration max) {

@@ -4,6 +4,7 @@ import io.skep.common.label.LabelAccess;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.image.ImageUpdatePolicy;
 import io.skep.control.job.JobSchedule;
+import io.skep.control.login.DashboardLogins;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.HostOptionLabel;
@@ -35,6 +36,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateBalance;
+import io.skep.wire.UpdateDashboardLogins;
 import io.skep.wire.UpdateNotifications;
 import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
@@ -159,7 +161,8 @@ public final class FeatureGate {
                         ? null
                         : new Feature("a floating address", FeatureLevel.APPLICATIONS);
             case UPDATE_PROXY -> command.getUpdateProxy().getEnabled() ? PROXY : null;
-            case UPDATE_PROXY_CERTIFICATES, UPDATE_DASHBOARD_LOGINS -> PROXY;
+            case UPDATE_PROXY_CERTIFICATES -> PROXY;
+            case UPDATE_DASHBOARD_LOGINS -> of(command.getUpdateDashboardLogins());
             case UPDATE_NOTIFICATIONS -> of(command.getUpdateNotifications());
             case CHANGE_STACK_UPDATE -> of(command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> new Feature("an automatic image update", FeatureLevel.APPLICATIONS);
@@ -195,7 +198,18 @@ public final class FeatureGate {
         return feature != null && feature.level() > FeatureLevel.inUse(state) ? feature : null;
     }
 
+    private static Feature of(UpdateDashboardLogins change) {
+        return change.hasAddToken()
+                        || (change.hasInvite()
+                                && DashboardLogins.isGuest(change.getInvite().getLogin()))
+                ? new Feature("a login for apps", FeatureLevel.OBSERVED_APPS)
+                : PROXY;
+    }
+
     private static @Nullable Feature of(UpdateAccess change) {
+        if (change.hasAddUser() || change.hasRemoveUser()) {
+            return new Feature("skep user", FeatureLevel.OBSERVED_APPS);
+        }
         for (String allowed : change.getGrant().getAllowedList()) {
             String kind = allowed.split(":", 2)[0];
             for (SkepLabel label : SkepLabel.values()) {

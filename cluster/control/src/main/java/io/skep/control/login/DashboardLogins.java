@@ -9,6 +9,7 @@ import io.skep.wire.DashboardLogin;
 import io.skep.wire.DashboardToken;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -19,12 +20,25 @@ public final class DashboardLogins {
     public static final String UNKNOWN_PASSKEY =
             "this passkey is unknown or was revoked; ask an administrator for a new invitation";
 
+    /** The role that opens apps behind the login, and nothing else. */
+    public static final String GUEST = "guest";
+
     private DashboardLogins() {}
 
-    /** Returns the logins that have a passkey or a valid invitation. */
+    public static boolean isGuest(DashboardLogin login) {
+        return login.getRole() == AccessRule.Role.NONE_VALUE;
+    }
+
+    public static String roleName(DashboardLogin login) {
+        return isGuest(login)
+                ? GUEST
+                : caller(login).getLoginRule().getRole().name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the logins that have a passkey, a token or a valid invitation. */
     public static Stream<DashboardLogin> usable(ClusterState state, Instant now) {
         return state.dashboardLogins().values().stream()
-                .filter(login -> login.hasPasskey() || isValid(login.getInvitation(), now));
+                .filter(login -> login.hasPasskey() || login.hasAppToken() || isValid(login.getInvitation(), now));
     }
 
     public static Optional<DashboardLogin> byInvitation(ClusterState state, ByteString hash, Instant now) {

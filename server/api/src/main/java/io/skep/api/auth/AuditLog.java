@@ -7,6 +7,7 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
+import io.skep.api.login.UserEndpoints;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonTree;
 import io.skep.manager.ClusterAccess;
@@ -89,7 +90,9 @@ public final class AuditLog {
 
     /** Returns whether a route changes who has access. */
     static boolean changesAccess(String route) {
-        return route.equals(ACCESS_CHANGE) || (route.contains(" " + DashboardEndpoints.PATH) && isAudited(route));
+        return route.equals(ACCESS_CHANGE)
+                || ((route.contains(" " + DashboardEndpoints.PATH) || route.contains(" " + UserEndpoints.PATH))
+                        && isAudited(route));
     }
 
     /** Returns whether a route is audited: it changes state, or accesses a container's processes or files. */
@@ -125,6 +128,10 @@ public final class AuditLog {
         }
         if (route.equals("POST " + DashboardEndpoints.PATH)) {
             return bounded(body.text("Name")) + (body.flag("Public") ? " --public" : "");
+        }
+        if (route.equals("POST " + UserEndpoints.PATH)) {
+            return bounded(
+                    "add " + body.text("User") + " --role " + body.text("Role") + scopeOptions(body), RULE_LENGTH_MAX);
         }
         if (route.equals("POST " + DashboardEndpoints.LOGINS)) {
             String role = body.has("Role") ? body.text("Role") : "viewer";

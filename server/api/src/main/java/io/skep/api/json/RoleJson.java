@@ -1,6 +1,7 @@
 package io.skep.api.json;
 
 import io.skep.api.http.ApiException;
+import io.skep.control.login.DashboardLogins;
 import io.skep.wire.AccessRule.Role;
 import java.util.Locale;
 
@@ -8,12 +9,21 @@ import java.util.Locale;
 public final class RoleJson {
     private RoleJson() {}
 
+    /** Also accepts the role of a login that has no access to the API. */
+    public static Role readWithGuest(String text) {
+        return text.equalsIgnoreCase(DashboardLogins.GUEST) ? Role.NONE : read(text);
+    }
+
     public static Role read(String text) {
         return switch (text.toLowerCase(Locale.ROOT)) {
             case "viewer" -> Role.VIEWER;
             case "operator" -> Role.OPERATOR;
             case "admin" -> Role.ADMIN;
-            default -> throw new ApiException(400, "invalid role \"" + text + "\": expected viewer, operator or admin");
+            default ->
+                throw new ApiException(
+                        400,
+                        "invalid role \"" + text
+                                + "\": expected viewer, operator or admin, or guest in \"skep dashboard invite\"");
         };
     }
 }

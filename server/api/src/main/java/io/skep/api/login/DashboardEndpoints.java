@@ -7,7 +7,6 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.EnumNames;
 import io.skep.api.json.RoleJson;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.PinnedCertificate;
@@ -55,6 +54,7 @@ public final class DashboardEndpoints {
         Instant now = cluster.now();
         DashboardSite site = DashboardSite.of(state);
         List<DashboardLogin> logins = DashboardLogins.usable(state, now)
+                .filter(login -> !login.hasAppToken())
                 .sorted(Comparator.comparing(DashboardLogin::getUser))
                 .toList();
         return Reply.json(JsonOut.object(out -> {
@@ -67,9 +67,7 @@ public final class DashboardEndpoints {
     private static void write(JsonOut out, DashboardLogin login, Instant now) {
         out.text("ID", login.getId());
         out.text("User", login.getUser());
-        out.text(
-                "Role",
-                EnumNames.lower(DashboardLogins.caller(login).getLoginRule().getRole()));
+        out.text("Role", DashboardLogins.roleName(login));
         out.texts("Stacks", login.getStacksList());
         out.texts("Allowed", login.getAllowedList());
         if (login.hasPasskey()) {
@@ -110,7 +108,7 @@ public final class DashboardEndpoints {
                     409, "the dashboard has no address; run \"skep proxy up\" and \"skep dashboard up NAME\" first");
         }
         String token = LoginTokens.next();
-        Role role = in.has("Role") ? RoleJson.read(in.text("Role")) : Role.VIEWER;
+        Role role = in.has("Role") ? RoleJson.readWithGuest(in.text("Role")) : Role.VIEWER;
         Duration lifetime = in.has("InvitationLifetime") ? in.duration("InvitationLifetime") : INVITATION_LIFETIME;
         DashboardLogin login = DashboardLogin.newBuilder()
                 .setId(LoginTokens.nextLoginId())

@@ -8,11 +8,11 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.EnumNames;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
+import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateDashboardLogins;
@@ -65,7 +65,12 @@ public final class SessionEndpoints {
     public Router router(Consumer<BrowserSession> bind) {
         Router router = new Router();
         router.add("POST", "/login/attach", call -> {
-            bind.accept(session(call));
+            BrowserSession session = session(call);
+            if (session.caller().getLoginRule().getRole() == AccessRule.Role.NONE) {
+                // The page then goes to the login, which lists the guest's apps.
+                throw new ApiException(401, "guests have no access to the dashboard");
+            }
+            bind.accept(session);
             return Reply.empty(200);
         });
         router.add("POST", "/login/logout", this::logOut);
@@ -135,7 +140,7 @@ public final class SessionEndpoints {
             if (invited != null) {
                 out.text("ID", invited.getId());
                 out.text("User", invited.getUser());
-                out.text("Role", EnumNames.lower(attempt.caller.getLoginRule().getRole()));
+                out.text("Role", DashboardLogins.roleName(invited));
             }
         }));
     }

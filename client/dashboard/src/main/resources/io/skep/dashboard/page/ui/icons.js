@@ -14,6 +14,7 @@ const PATHS = {
   resources: 'M8 12a4 4 0 100 8 4 4 0 000-8zM11 13l9-9M16 8l3 3',
   updates: 'M20 12a8 8 0 11-2.3-5.7L20 8.5M20 4v4.5h-4.5',
   notifications: 'M4 17h16l-2-3v-4a6 6 0 00-12 0v4zM10 20.5h4',
+  users: 'M12 4a4 4 0 100 8 4 4 0 000-8zM4 21c0-8 16-8 16 0',
   events: 'M3 12h4l3-8 4 16 3-8h4',
   ok: 'M12 3a9 9 0 100 18 9 9 0 000-18zM8 12.5l3 3 5-6.5',
   warning: 'M12 4l10 16H2zM12 10v4M12 17h.01',

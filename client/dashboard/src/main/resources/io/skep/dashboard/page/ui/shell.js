@@ -25,6 +25,7 @@ const SECTIONS = [
   { name: 'resources', label: 'Resources' },
   { name: 'updates', label: 'Updates' },
   { name: 'notifications', label: 'Notifications' },
+  { name: 'users', label: 'Users' },
   { name: 'events', label: 'Events' },
 ];
 

@@ -1,0 +1,37 @@
+package io.skep.cli.user;
+
+import io.skep.cli.command.CommandContext;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code skep user}: people and their credentials. */
+@Command(
+        name = "user",
+        description = {"Give people access, and revoke it.", "For access with a browser, see \"skep dashboard invite\"."
+        },
+        synopsisSubcommandLabel = "COMMAND",
+        footer = "skep user add anna --role operator",
+        mixinStandardHelpOptions = true)
+public final class UserCommand implements Runnable {
+    static final String PATH = "/skep/users";
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private UserCommand() {}
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new UserCommand())
+                .addSubcommand(new UserAddCommand(terminal))
+                .addSubcommand(new UserImportCommand(terminal))
+                .addSubcommand(new UserListCommand(terminal))
+                .addSubcommand(new UserRemoveCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+    }
+}

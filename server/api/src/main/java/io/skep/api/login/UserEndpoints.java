@@ -1,0 +1,60 @@
+package io.skep.api.login;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.JsonIn;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.json.EnumNames;
+import io.skep.api.json.RoleJson;
+import io.skep.control.login.UserCredential;
+import io.skep.manager.ClusterAccess;
+import io.skep.wire.AccessRule;
+import io.skep.wire.UpdateAccess;
+
+/** {@code /skep/users}: people, with their certificates, passkeys and tokens. A Skep extension. */
+public final class UserEndpoints {
+    public static final String PATH = "/skep/users";
+
+    private final ClusterProvider clusterProvider;
+
+    public UserEndpoints(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", PATH, _ -> list());
+        router.add("POST", PATH, call -> add(call.json()));
+        router.add(
+                "DELETE",
+                PATH + "/{name}",
+                call -> change(UpdateAccess.newBuilder().setRemoveUser(call.path("name"))));
+    }
+
+    private Reply list() {
+        ClusterAccess cluster = clusterProvider.cluster();
+        return Reply.json(JsonOut.array(UserCredential.all(cluster.read(), cluster.now()), (out, credential) -> {
+            out.text("ID", credential.id());
+            out.text("User", credential.user());
+            out.text("Type", EnumNames.lower(credential.type()));
+            out.texts("Roles", credential.roles());
+            out.texts("Scope", credential.scope());
+        }));
+    }
+
+    private Reply add(JsonIn in) {
+        return change(UpdateAccess.newBuilder()
+                .setAddUser(UpdateAccess.AddUser.newBuilder()
+                        .setFingerprint(in.text("Fingerprint"))
+                        .setRule(AccessRule.newBuilder()
+                                .setSubject(in.text("User"))
+                                .setRole(RoleJson.read(in.text("Role")))
+                                .addAllStacks(in.texts("Stacks"))
+                                .addAllAllowed(in.texts("Allowed")))));
+    }
+
+    private Reply change(UpdateAccess.Builder change) {
+        clusterProvider.execute(command -> command.setUpdateAccess(change));
+        return Reply.json(JsonOut.object(_ -> {}));
+    }
+}

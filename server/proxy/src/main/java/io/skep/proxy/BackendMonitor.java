@@ -56,7 +56,7 @@ final class BackendMonitor {
         this.mesh = mesh;
     }
 
-    /** Sets the backends to judge, by service id. */
+    /** Sets the backends to judge, by id. */
     void watch(Map<String, ProxyBackend> backends, int httpsPort) {
         watched = new Watched(new TreeMap<>(backends), httpsPort);
     }
@@ -110,11 +110,14 @@ final class BackendMonitor {
         count(current.backends(), running.get(), now);
         probe(current.httpsPort(), now);
         List<BackendFailure> found = new ArrayList<>();
-        current.backends().forEach((service, backend) -> {
+        current.backends().forEach((id, backend) -> {
             BackendHealth known = health.get(backend);
             BackendFailure failure = known == null ? null : known.failure(now);
             if (failure != null && found.size() < FAILURES_MAX) {
-                found.add(failure.toBuilder().setServiceId(service).build());
+                found.add(failure.toBuilder()
+                        .setServiceId(ProxyBackend.serviceId(id))
+                        .setPort(backend.extraPort() ? backend.targetPort() : 0)
+                        .build());
             }
         });
         publish(List.copyOf(found));

@@ -4,8 +4,10 @@ import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.linux.AtomicFiles;
 import io.skep.proxy.HaproxySetup.Certificate;
+import io.skep.wire.ProxyTunnel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -56,9 +58,10 @@ final class Haproxy {
             start(binary, setup, revision, Map.of());
             LOG.info("proxy: started HAProxy");
         }
+        Set<String> loaded = api.maps();
         for (Map.Entry<String, Map<String, String>> map : setup.maps().entrySet()) {
             // A map that only a newer configuration has is loaded by the reload below.
-            if (Files.exists(directory.resolve(map.getKey()))) {
+            if (loaded.contains(map.getKey())) {
                 api.setMap(map.getKey(), map.getValue());
             }
         }
@@ -69,6 +72,10 @@ final class Haproxy {
             LOG.info("proxy: reloaded HAProxy");
         }
         return rejected;
+    }
+
+    boolean listensFor(ProxyTunnel tunnel) throws IOException {
+        return process.pid().isPresent() && api.maps().contains(TunnelRenderer.sourcesMap(tunnel));
     }
 
     private Map<Certificate, String> setCertificates(Map<String, Certificate> wanted) throws IOException {
@@ -99,6 +106,11 @@ final class Haproxy {
         // Whatever the umask, HAProxy's user must reach the socket in it.
         Files.setPosixFilePermissions(
                 Files.createDirectories(directory.resolve(CHROOT)), PosixFilePermissions.fromString("rwxr-xr-x"));
+        try (DirectoryStream<Path> earlier = Files.newDirectoryStream(directory, "*.{map,ca}")) {
+            for (Path file : earlier) {
+                Files.delete(file);
+            }
+        }
         for (Map.Entry<String, String> file : setup.files().entrySet()) {
             boolean main = file.getKey().equals(HaproxySetup.CONFIGURATION);
             write(file.getKey(), file.getValue() + (main ? "\nglobal\n  description " + revision + "\n" : ""));

@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 /** A client of HAProxy's runtime API. Arguments must be free of whitespace and semicolons. */
 final class HaproxyApi {
     private static final int TIMEOUT_SECONDS = 20;
+    private static final Pattern MAP_FILE = Pattern.compile("(?m)^-?[0-9]+ \\(([^)]+)\\)");
     private static final Pattern TABLE_VALUE = Pattern.compile(" (\\w+)=(-?[0-9]{1,10})");
 
     /** HAProxy has responded with an error. */
@@ -30,7 +31,7 @@ final class HaproxyApi {
         }
     }
 
-    /** A command must fit into HAProxy's buffer of 16 KiB, less its reserve. */
+    /** A command must fit into HAProxy's buffer, which is 16 KiB in a process that 0.3.0 has started. */
     private static final int PAYLOAD_MAX = 15_000;
 
     private final Path socket;
@@ -48,6 +49,14 @@ final class HaproxyApi {
                 .map(line -> line.substring(prefix.length()))
                 .findFirst()
                 .orElse("");
+    }
+
+    /** Returns the files of the loaded maps. */
+    Set<String> maps() throws IOException {
+        return MAP_FILE.matcher(send("show map"))
+                .results()
+                .map(map -> map.group(1))
+                .collect(Collectors.toSet());
     }
 
     /** Replaces the entries of a map atomically, unless it has them already. */

@@ -39,7 +39,7 @@ record HaproxySetup(Map<String, String> files, Map<String, Map<String, String>> 
         return hash(binaryVersion + new TreeMap<>(files) + new TreeSet<>(maps.keySet()));
     }
 
-    private static String hash(String text) {
+    static String hash(String text) {
         return HexFormat.of().formatHex(Digests.sha256().digest(text.getBytes(StandardCharsets.UTF_8)), 0, 16);
     }
 }

@@ -13,6 +13,7 @@ import io.skep.wire.BackendFailure;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
+import io.skep.wire.ProxyTunnel;
 import io.skep.wire.ServedCertificate;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +30,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +67,8 @@ public final class NodeProxy implements AutoCloseable {
     private final Haproxy haproxy;
     private final BackendMonitor monitor;
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
+    private final DeviceAddresses devices = new DeviceAddresses(() -> wakes.offer(true));
+    private final BackendTlsCheck tlsCheck;
 
     private volatile ProxyConfig desired = OFF;
     private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
@@ -86,7 +87,7 @@ public final class NodeProxy implements AutoCloseable {
      * @param program the name or path of HAProxy's binary
      * @param directory a runtime directory that only this proxy uses
      * @param lanClients the subnets of {@code lan-clients}
-     * @param mesh opens the backends, by service id
+     * @param mesh opens the backends, by {@linkplain ProxyBackend#serviceId id}
      * @param targets returns the tasks that the mesh has for them
      */
     public NodeProxy(
@@ -103,6 +104,7 @@ public final class NodeProxy implements AutoCloseable {
         this.conditions = conditions;
         this.process = new HaproxyProcess(directory);
         this.haproxy = new Haproxy(directory, process);
+        this.tlsCheck = new BackendTlsCheck(directory);
         this.monitor = new BackendMonitor(directory, targets);
     }
 
@@ -281,15 +283,12 @@ public final class NodeProxy implements AutoCloseable {
         if (!ports(config).equals(ports(stored))) {
             process.stop();
         }
-        Map<String, ProxyBackend> backends = blocks.assign(config.getRoutesList().stream()
-                .filter(route -> !route.getDashboard())
-                .collect(Collectors.toMap(ProxyRoute::getServiceId, ProxyRoute::getPort, (first, _) -> first)));
+        List<ProxyRoute> routes = config.getRoutesList();
+        Map<String, ProxyBackend> backends = RouteBackends.assign(blocks, routes);
         store(config);
-        mesh.accept(backends);
-        Map<String, ProxyBackend> watched = new HashMap<>(backends);
-        config.getRoutesList().stream()
-                .filter(ProxyRoute::getMaintenance)
-                .forEach(route -> watched.remove(route.getServiceId()));
+        Map<String, ProxyBackend> inMesh = RouteBackends.without(backends, routes, ProxyRoute::getDirect);
+        mesh.accept(inMesh);
+        Map<String, ProxyBackend> watched = RouteBackends.without(inMesh, routes, ProxyRoute::getMaintenance);
         monitor.watch(watched, config.getSettings().getHttpsPort());
         Optional<String> binary = SearchPath.find(program);
         if (binary.isEmpty()) {
@@ -303,10 +302,26 @@ public final class NodeProxy implements AutoCloseable {
         }
         if (problems.isEmpty()) {
             ProxyHost host = ProxyHost.read(LanClients.subnets(lanClients, lanAddresses.get()));
-            haproxy.apply(binary.get(), ProxyRenderer.render(config, backends, host))
+            host = host.withUnusableTls(tlsCheck.unusable(binary.get(), routes, host, problems::add));
+            haproxy.apply(binary.get(), ProxyRenderer.render(forThisHost(config, problems::add), backends, host))
                     .forEach((certificate, reason) -> problems.add(ProxyConditions.rejected(certificate, reason)));
         }
         return problems;
+    }
+
+    /** Resolves the devices' names, and omits a tunnel whose port is taken, so that everything else is served. */
+    private ProxyConfig forThisHost(ProxyConfig config, Consumer<NodeCondition> problems)
+            throws IOException, InterruptedException {
+        ProxyConfig.Builder local = config.toBuilder();
+        devices.resolve(local, problems);
+        ProxyTunnel tunnel = config.getSettings().getTunnel();
+        if (tunnel.getPort() != 0
+                && !haproxy.listensFor(tunnel)
+                && !ProxyConditions.portsInUse(List.of(tunnel.getPort())).isEmpty()) {
+            problems.accept(ProxyConditions.tunnelPortInUse(tunnel.getPort()));
+            local.getSettingsBuilder().clearTunnel();
+        }
+        return local.build();
     }
 
     private static List<Integer> ports(ProxyConfig config) {

@@ -46,6 +46,30 @@ final class ProxyConditions {
                 "replace it with one that has an ECDSA key, or an RSA key of at least 2048 bits");
     }
 
+    static NodeCondition unusableTls(String host) {
+        return new NodeCondition(
+                NodeCondition.Type.PROXY,
+                host + " tls",
+                "HAProxy cannot load the certificates that verify the backend of " + host,
+                "correct the route's setting tls; for public, install the package ca-certificates");
+    }
+
+    static NodeCondition noDevice(String host, String reason) {
+        return new NodeCondition(
+                NodeCondition.Type.PROXY,
+                host + " url",
+                "failed to route " + host + ": " + reason,
+                "give the route the device's own address, with skep proxy route add");
+    }
+
+    static NodeCondition tunnelPortInUse(int port) {
+        return new NodeCondition(
+                NodeCondition.Type.PROXY,
+                port + "/tcp",
+                "failed to listen for the tunnel: port " + port + " is in use",
+                "free the port, or choose another with skep proxy up --tunnel-port PORT");
+    }
+
     /** Returns a condition for each of these ports that is in use. */
     static List<NodeCondition> portsInUse(List<Integer> ports) throws IOException {
         List<NodeCondition> conditions = new ArrayList<>();

@@ -220,7 +220,7 @@ class NodeProxyTest {
         try (SocketChannel channel =
                 SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(HaproxyProcess.SOCKET)))) {
             Channels.newOutputStream(channel)
-                    .write(("get map routes.map " + request + "\n").getBytes(StandardCharsets.UTF_8));
+                    .write(("get map " + RouteMap.FILE + " " + request + "\n").getBytes(StandardCharsets.UTF_8));
             return new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8);
         }
     }

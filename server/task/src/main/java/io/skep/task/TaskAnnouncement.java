@@ -114,9 +114,8 @@ final class TaskAnnouncement {
                         port.getPublishedPort(),
                         port.getTargetPort(),
                         Subnet.address(port.getAddress())));
-        int proxyPort = task.getSpec().getProxyPort();
         Stream<ServiceNetwork.Port> proxied =
-                proxyPort == 0 ? Stream.empty() : Stream.of(ServiceNetwork.Port.forProxy(proxyPort));
+                TaskPorts.proxied(task.getSpec()).stream().map(ServiceNetwork.Port::forProxy);
         return Stream.concat(Stream.concat(ingress, bound), proxied).toList();
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.common.network;
 
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** The names and paths that the HTTPS proxy accepts. None contains a character that HAProxy's files interpret. */
@@ -15,7 +16,51 @@ public final class ProxySyntax {
 
     private static final Pattern PATH = Pattern.compile("(/(?!\\.\\.?(/|$))[a-zA-Z0-9._~-]+)*");
 
+    private static final Pattern REDIRECT =
+            Pattern.compile("(https?://[a-zA-Z0-9.-]+(:[0-9]{1,5})?(?=/|$)|(?=/(?!/)))[a-zA-Z0-9._~/%?&=#+:@!,-]*");
+
+    private static final Pattern HEADER = Pattern.compile("[a-zA-Z][a-zA-Z0-9-]{0,63}");
+
+    /** In place of a header's name: a tunnel sends the client's address with the PROXY protocol. */
+    public static final String PROXY_PROTOCOL = "proxy-protocol";
+
     private ProxySyntax() {}
+
+    /** Returns whether a name is a host, or a wildcard over one. Clients accept no certificate for {@code *.home}. */
+    public static boolean isHostPattern(String name) {
+        return isHost(isWildcard(name) ? name.substring(2) : name);
+    }
+
+    public static boolean isWildcard(String name) {
+        return name.startsWith("*.");
+    }
+
+    /** Returns whether a request can match both names. */
+    public static boolean overlap(String one, String other) {
+        return (isWildcard(one) || isWildcard(other))
+                ? one.substring(one.indexOf('.') + 1).equals(other.substring(other.indexOf('.') + 1))
+                : one.equals(other);
+    }
+
+    /** Returns whether a text is an HTTP URL or an absolute path. */
+    public static boolean isRedirect(String target) {
+        return target.length() <= LENGTH_MAX && REDIRECT.matcher(target).matches();
+    }
+
+    /** Returns the stored form of an external route's {@code HOST} or {@code HOST/PATH}. */
+    public static String routeName(String name) {
+        String host = name.split("/", 2)[0];
+        return host.toLowerCase(Locale.ROOT) + name.substring(host.length()).replaceFirst("/$", "");
+    }
+
+    /** Writes a single address as a subnet. */
+    public static String withPrefixLength(String source) {
+        return source.contains("/") ? source : source + (source.contains(":") ? "/128" : "/32");
+    }
+
+    public static boolean isHeader(String name) {
+        return HEADER.matcher(name).matches();
+    }
 
     public static boolean isDomain(String name) {
         return name.length() <= LENGTH_MAX && DOMAIN.matcher(name).matches();

@@ -1,14 +1,20 @@
 package io.skep.control.access;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.ProxySyntax;
+import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.proxy.ProxyResolver;
+import io.skep.control.proxy.ProxyRules;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;
+import io.skep.wire.ProxyRule;
+import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxySpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateStatus;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -33,21 +39,31 @@ final class ProxyNamePolicy {
     @Nullable
     String denial(ServiceSpec spec, @Nullable Service current) {
         ProxySpec wanted = ProxyResolver.requested(state, spec, current);
-        ProxySpec had = current == null
-                ? ProxySpec.getDefaultInstance()
-                : current.getSpec().getProxy();
-        for (String host : wanted.getHostsList()) {
-            String lanName = RouteTable.withoutLanDomain(state, host);
-            if (!isGranted(host) && (lanName.isEmpty() || !(isGranted(lanName) || rights.allows("name", "*")))) {
-                return "it requests the name " + host + " with the label " + SkepLabel.PROXY_HOST.key()
-                        + Grants.hint("name", host);
-            }
-            boolean kept = had.getHostsList().contains(host) && had.getPath().equals(wanted.getPath());
-            if (!kept && hasOtherOwner(host, lanName)) {
-                return "the name " + host + " belongs to a service outside your operator scope; choose another name";
+        ServiceSpec before = current == null ? ServiceSpec.getDefaultInstance() : current.getSpec();
+        boolean keptOnHost = before.getProxy().getHostPort() != 0
+                && ProxyLabels.of(spec).equals(ProxyLabels.of(before))
+                && spec.getEndpoint().getPortsList().equals(before.getEndpoint().getPortsList());
+        if (wanted.getHostsCount() > 0 && !keptOnHost && ProxyResolver.isOnHost(state, spec)) {
+            return "a route on the network host leads to a port of a node; only an administrator can set or change it";
+        }
+        for (ProxyRule rule : ProxyRules.of(wanted)) {
+            for (String host : rule.getHostsList()) {
+                String lanName = RouteTable.withoutLanDomain(state, host);
+                if (!isGranted(host) && (lanName.isEmpty() || !(isGranted(lanName) || rights.allows("name", "*")))) {
+                    return "it requests the name " + host + " with the label " + SkepLabel.PROXY_HOST.key()
+                            + Grants.hint("name", host);
+                }
+                if (!ProxyRules.has(before.getProxy(), host, rule.getPath()) && hasOtherOwner(host, lanName)) {
+                    return "the name " + host
+                            + " belongs to a service outside your operator scope; choose another name";
+                }
             }
         }
         return null;
+    }
+
+    private static boolean overlaps(List<String> hosts, String host) {
+        return hosts.stream().anyMatch(other -> ProxySyntax.overlap(host, other));
     }
 
     private boolean isGranted(String name) {
@@ -62,17 +78,16 @@ final class ProxyNamePolicy {
         for (Service service : state.services().values()) {
             ServiceSpec other = service.getSpec();
             boolean updating = service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
-            boolean uses = other.getProxy().getHostsList().contains(host)
-                    || (updating
-                            && service.getPreviousSpec()
-                                    .getProxy()
-                                    .getHostsList()
-                                    .contains(host))
+            boolean uses = overlaps(ProxyRules.hosts(other), host)
+                    || (updating && overlaps(ProxyRules.hosts(service.getPreviousSpec()), host))
                     || (!lanName.isEmpty() && LanNamePolicy.hasName(other, lanName));
             if (uses && rights.roleFor(other.getAnnotations()).getNumber() < AccessRule.Role.OPERATOR_VALUE) {
                 return true;
             }
         }
-        return false;
+        ProxySettings settings = RouteTable.settings(state);
+        return (ProxySyntax.isWildcard(host) && ProxySyntax.overlap(host, settings.getDashboardHost()))
+                || settings.getExternalRoutesList().stream()
+                        .anyMatch(route -> overlaps(route.getRule().getHostsList(), host));
     }
 }

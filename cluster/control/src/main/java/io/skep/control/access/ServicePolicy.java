@@ -63,6 +63,7 @@ final class ServicePolicy {
             "networks",
             "force_update",
             "proxy_port",
+            "proxy_extra_ports",
             "proxy_needs_skep");
     private static final Set<String> CONTAINER_FIELDS = Set.of(
             "image",

@@ -11,6 +11,7 @@ import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ObjectLabels;
+import io.skep.control.proxy.RouteFeatures;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
@@ -144,6 +145,9 @@ public final class FeatureGate {
 
     /** Returns the feature of a command if it is above the level in use. */
     private static @Nullable Feature newFeature(ClusterState state, Command command) {
+        if (FeatureLevel.inUse(state) < FeatureLevel.OBSERVED_APPS && RouteFeatures.areUsedBy(state, command)) {
+            return new Feature("this kind of HTTPS route or proxy setting", FeatureLevel.OBSERVED_APPS);
+        }
         // No default case: a new command does not compile until it has a level.
         Feature feature = switch (command.getKindCase()) {
             case UPDATE_ACCESS -> of(command.getUpdateAccess());

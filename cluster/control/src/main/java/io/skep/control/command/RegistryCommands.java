@@ -83,8 +83,7 @@ public final class RegistryCommands {
         if (settings.getEnabled()) {
             BoundPortRules.checkRegistryPort(state, settings.getPort());
             ProxySettings proxy = RouteTable.settings(state);
-            if (proxy.getEnabled()
-                    && List.of(proxy.getHttpPort(), proxy.getHttpsPort()).contains(settings.getPort())) {
+            if (proxy.getEnabled() && RouteTable.ports(proxy).contains(settings.getPort())) {
                 throw invalid("port " + settings.getPort()
                         + " is already in use by the HTTPS proxy; choose another registry port with --port");
             }

@@ -14,6 +14,7 @@ import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.proxy.ProxyResolver;
+import io.skep.control.proxy.ProxyRules;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -89,7 +90,7 @@ public final class ProxyStatus {
     }
 
     private boolean isVisible(ProxyRoute route) {
-        return route.getDashboard() || visible.services().get(route.getServiceId()) != null;
+        return route.getServiceId().isEmpty() || visible.services().get(route.getServiceId()) != null;
     }
 
     public String url(ProxyRoute route) {
@@ -105,7 +106,7 @@ public final class ProxyStatus {
         return state.tasksOfService(route.getServiceId()).stream()
                 .filter(task -> task.getStatus().getState() == TaskState.RUNNING
                         && TaskStates.isDesired(task)
-                        && task.getSpec().getProxyPort() != 0)
+                        && (route.getDirect() || task.getSpec().getProxyPort() != 0))
                 .count();
     }
 
@@ -169,8 +170,7 @@ public final class ProxyStatus {
         String noRoute = "it has no HTTPS route: ";
         String accept = "skep proxy up --accept " + ShellWords.quote(DisplayFormat.serviceName(service));
         try {
-            List<String> hosts =
-                    ProxyResolver.accepted(state, table, service).getProxy().getHostsList();
+            List<String> hosts = ProxyRules.hosts(ProxyResolver.accepted(state, table, service));
             return warning(
                     Subject.of(service),
                     noRoute + "it requested " + String.join(", ", hosts) + " while the proxy was off",
@@ -184,14 +184,11 @@ public final class ProxyStatus {
     }
 
     private String owner(ProxyRoute route) {
-        if (route.getDashboard()) {
-            return "the dashboard";
-        }
-        return isVisible(route) ? "service " + route.getServiceName() : "another service";
+        return isVisible(route) ? RouteTable.owner(route) : "another service";
     }
 
     private static Subject subject(ProxyRoute route) {
-        return route.getDashboard()
+        return route.getServiceId().isEmpty()
                 ? Subject.CLUSTER
                 : new Subject("service", route.getServiceId(), route.getServiceName());
     }

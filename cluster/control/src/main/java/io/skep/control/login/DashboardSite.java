@@ -15,7 +15,8 @@ public record DashboardSite(String host, int port) {
     public static @Nullable DashboardSite of(ClusterState state) {
         ProxySettings settings = RouteTable.settings(state);
         return settings.getEnabled() && !settings.getDashboardHost().isEmpty()
-                ? new DashboardSite(settings.getDashboardHost(), settings.getHttpsPort())
+                ? new DashboardSite(
+                        settings.getDashboardHost(), RouteTable.httpsPort(settings, settings.getDashboardHost()))
                 : null;
     }
 

@@ -19,8 +19,15 @@ import java.util.stream.Stream;
 /** Compares service specs by a hash of each field, which reveals no secret. */
 public final class SpecFingerprints {
     /** Restarts, credentials and fields that follow from others. */
-    private static final List<String> IGNORED =
-            List.of("force_update", "pull_options", "platforms", "proxy", "proxy_port", "proxy_needs_skep", "image");
+    private static final List<String> IGNORED = List.of(
+            "force_update",
+            "pull_options",
+            "platforms",
+            "proxy",
+            "proxy_port",
+            "proxy_extra_ports",
+            "proxy_needs_skep",
+            "image");
 
     /** Messages whose fields are compared one by one. */
     private static final List<String> NESTED = List.of("task", "container", "placement");

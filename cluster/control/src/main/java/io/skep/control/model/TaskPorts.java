@@ -2,7 +2,9 @@ package io.skep.control.model;
 
 import io.skep.wire.PortConfig;
 import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
 import java.time.Duration;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -33,13 +35,19 @@ public final class TaskPorts {
         return ports;
     }
 
-    /** Returns the published TCP ports, and the port of the HTTPS proxy. */
+    /** Returns the published TCP ports, and those of the HTTPS proxy. */
     public static SortedSet<Integer> served(Task task) {
         SortedSet<Integer> ports = published(task, PortConfig.Protocol.TCP);
-        if (task.getSpec().getProxyPort() != 0) {
-            ports.add(task.getSpec().getProxyPort());
-        }
+        ports.addAll(proxied(task.getSpec()));
         return ports;
+    }
+
+    /** Returns the ports that the HTTPS proxy reaches through the routing mesh, the main one first. */
+    public static List<Integer> proxied(TaskSpec spec) {
+        return spec.getProxyPort() == 0
+                ? List.of()
+                : Stream.concat(Stream.of(spec.getProxyPort()), spec.getProxyExtraPortsList().stream())
+                        .toList();
     }
 
     /** Returns how long a start may take, if the last one took this long. */

@@ -18,10 +18,12 @@ import io.skep.wire.CommandResult;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.ProxySettings;
+import io.skep.wire.ProxyTunnel;
 import io.skep.wire.Registry;
 import io.skep.wire.Service;
 import io.skep.wire.UpdateProxy;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -109,9 +111,53 @@ public final class ProxyCommands {
         }
         if (change.hasLanSubnets()) {
             settings.clearLanSubnets()
-                    .addAllLanSubnets(subnets(change.getLanSubnets().getSubnetsList()));
+                    .addAllLanSubnets(
+                            subnets("LAN subnet", change.getLanSubnets().getSubnetsList()));
         }
-        return settings.build();
+        if (change.hasOutsidePort()) {
+            if (change.getOutsidePort() != 0) {
+                checkRange(change.getOutsidePort());
+            }
+            settings.setOutsidePort(change.getOutsidePort());
+        }
+        if (!change.getTunnel().equals(ProxyTunnel.getDefaultInstance())) {
+            settings.setTunnel(tunnel(settings.getTunnel(), change.getTunnel()));
+        } else if (change.hasTunnel()) {
+            settings.clearTunnel();
+        }
+        return settings.clearExternalRoutes()
+                .addAllExternalRoutes(ExternalRoutes.changed(state, change))
+                .build();
+    }
+
+    private static ProxyTunnel tunnel(ProxyTunnel current, ProxyTunnel change) {
+        ProxyTunnel.Builder tunnel = current.toBuilder().mergeFrom(change);
+        if (change.getSourcesCount() > 0) {
+            tunnel.clearSources()
+                    .addAllSources(subnets(
+                            "tunnel source",
+                            change.getSourcesList().stream()
+                                    .map(ProxySyntax::withPrefixLength)
+                                    .toList()));
+        }
+        if (tunnel.getPort() == 0
+                || tunnel.getSourcesCount() == 0
+                || tunnel.getClientAddress().isEmpty()) {
+            throw invalid("incomplete tunnel settings: set --tunnel-port, --tunnel-source and --tunnel-client-address");
+        }
+        return tunnel.setClientAddress(name(
+                        "client address of the tunnel",
+                        tunnel.getClientAddress(),
+                        header -> ProxySyntax.isHeader(header) && !header.equalsIgnoreCase("forwarded"),
+                        "expected " + ProxySyntax.PROXY_PROTOCOL
+                                + ", or a header with a plain address, such as X-Forwarded-For"))
+                .build();
+    }
+
+    private static void checkRange(int port) {
+        if (port < 1 || port > ProxyLabels.PORT_MAX) {
+            throw invalid("invalid proxy port " + port + ": expected 1 to " + ProxyLabels.PORT_MAX);
+        }
     }
 
     private static String name(String what, String value, Predicate<String> isValid, String expected) {
@@ -121,16 +167,16 @@ public final class ProxyCommands {
         return value.toLowerCase(Locale.ROOT);
     }
 
-    private static List<String> subnets(List<String> given) {
+    private static List<String> subnets(String what, List<String> given) {
         if (given.size() > SUBNETS_MAX) {
-            throw invalid("too many LAN subnets: expected at most " + SUBNETS_MAX);
+            throw invalid("too many " + what + "s: expected at most " + SUBNETS_MAX);
         }
         List<String> subnets = new ArrayList<>();
         for (String text : given) {
             try {
                 subnets.add(Subnet.parseNetwork(text).toString());
             } catch (IllegalArgumentException e) {
-                throw invalid("invalid LAN subnet \"" + text + "\": expected a subnet such as 192.168.2.0/24");
+                throw invalid("invalid " + what + " \"" + text + "\": expected a subnet such as 192.168.2.0/24");
             }
         }
         return subnets;
@@ -138,16 +184,20 @@ public final class ProxyCommands {
 
     private static void checkPorts(ClusterState state, ProxySettings settings) {
         Registry registry = Lookups.requireCluster(state).getRegistry();
-        for (int port : List.of(settings.getHttpPort(), settings.getHttpsPort())) {
-            if (port < 1 || port > ProxyLabels.PORT_MAX) {
-                throw invalid("invalid proxy port " + port + ": expected 1 to " + ProxyLabels.PORT_MAX);
-            }
+        for (int port : RouteTable.ports(settings)) {
+            checkRange(port);
             if (registry.getEnabled() && registry.getPort() == port) {
                 throw portInUse(port, "the cluster registry");
             }
         }
         if (settings.getHttpPort() == settings.getHttpsPort()) {
             throw invalid("invalid proxy ports: HTTP and HTTPS cannot share port " + settings.getHttpPort());
+        }
+        if (Collections.frequency(
+                        RouteTable.ports(settings), settings.getTunnel().getPort())
+                > 1) {
+            throw invalid("invalid tunnel port " + settings.getTunnel().getPort()
+                    + ": the tunnel needs a port of its own, such as 8480");
         }
         for (Service service : state.services().values()) {
             int port = ProxyResolver.publishedProxyPort(settings, service);
@@ -165,8 +215,13 @@ public final class ProxyCommands {
     }
 
     private static void checkDashboard(ClusterState state, String host) {
+        if (RouteTable.settings(state).getExternalRoutesList().stream()
+                .anyMatch(route -> route.getRule().getHostsList().contains(host))) {
+            throw invalid("the name " + host
+                    + " is already in use by an external route; choose another name for the dashboard");
+        }
         for (Service service : state.services().values()) {
-            if (service.getSpec().getProxy().getHostsList().contains(host)) {
+            if (ProxyRules.hosts(service.getSpec()).contains(host)) {
                 throw invalid("the name " + host + " is already in use by service " + DisplayFormat.serviceName(service)
                         + "; choose another name for the dashboard");
             }
@@ -214,7 +269,7 @@ public final class ProxyCommands {
         table.addRoutesOf(transaction.put(Kind.SERVICE, updated));
     }
 
-    private static CommandException invalid(String message) {
+    static CommandException invalid(String message) {
         return new CommandException(Code.INVALID_ARGUMENT, ControlCharacters.escape(message));
     }
 }

@@ -6,20 +6,20 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.wire.HostOptions;
-import io.skep.wire.Network;
-import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxySpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Puts a service's proxy labels into effect, by storing their meaning in its spec. A rollback thus restores the routes.
- * Only the port is part of the task spec, so other changes replace no task.
+ * Only the ports are part of the task spec, so other changes replace no task.
  *
  * <p>Labels that were set while the proxy was off have passed neither validation nor access control. They stay inactive
  * until the names change or {@link ProxyCommands} accepts them. Otherwise an administrator who scales the service would
@@ -55,12 +55,7 @@ public final class ProxyResolver {
         if (current != null && spec.hasProxy() && spec.equals(current.getPreviousSpec())) {
             return spec.getProxy();
         }
-        try {
-            ProxySpec proxy = takesEffect(state, spec, current) ? ProxyLabels.parse(spec) : null;
-            return proxy == null ? ProxySpec.getDefaultInstance() : proxy;
-        } catch (CommandException e) {
-            return ProxySpec.getDefaultInstance();
-        }
+        return takesEffect(state, spec, current) ? ProxyLabels.parseIfValid(spec) : ProxySpec.getDefaultInstance();
     }
 
     private static boolean takesEffect(ClusterState state, ServiceSpec spec, @Nullable Service current) {
@@ -83,12 +78,17 @@ public final class ProxyResolver {
     }
 
     private static ServiceSpec withoutRoutes(ServiceSpec spec) {
-        if (!spec.hasProxy() && spec.getTask().getProxyPort() == 0) {
+        if (!spec.hasProxy()
+                && spec.getTask().getProxyPort() == 0
+                && spec.getTask().getProxyExtraPortsCount() == 0) {
             return spec;
         }
         return spec.toBuilder()
                 .clearProxy()
-                .setTask(spec.getTask().toBuilder().clearProxyPort().clearProxyNeedsSkep())
+                .setTask(spec.getTask().toBuilder()
+                        .clearProxyPort()
+                        .clearProxyExtraPorts()
+                        .clearProxyNeedsSkep())
                 .build();
     }
 
@@ -97,36 +97,54 @@ public final class ProxyResolver {
         if (proxy == null) {
             return withoutRoutes(spec);
         }
-        checkReachable(state, spec);
+        checkReachable(spec);
         int port = ProxyLabels.port(spec);
-        boolean published = ProxyLabels.tcpPorts(spec)
-                .anyMatch(each ->
-                        each.getPublishMode() == PortConfig.PublishMode.INGRESS && each.getTargetPort() == port);
-        return spec.toBuilder()
-                .setProxy(proxy)
-                .setTask(spec.getTask().toBuilder()
-                        .setProxyPort(port)
-                        .setProxyNeedsSkep(Lookups.hasIngressPorts(spec.getEndpoint()) && !published))
-                .build();
-    }
-
-    private static void checkReachable(ClusterState state, ServiceSpec spec) {
-        if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
-            throw conflicting("a job; use the mode replicated or global");
-        }
-        HostOptions options = spec.getTask().getContainer().getHostOptions();
-        if (options.getNoNetwork() || !options.getNetworkService().isEmpty()) {
-            throw conflicting("io.skep.network-mode; put the proxy labels on a service that has its own network");
-        }
-        for (NetworkAttachmentConfig config : Lookups.networksOf(spec)) {
-            Network network = Lookups.network(state, config.getTarget());
-            if (network != null && network.getSpec().getAnnotations().getName().equals("host")) {
-                throw conflicting("the network host; remove one of them");
-            }
+        ServiceSpec.Builder routed = withoutRoutes(spec).toBuilder();
+        if (isOnHost(state, spec)) {
+            return routed.setProxy(proxy.toBuilder().setHostPort(port)).build();
         }
         if (Lookups.ingress(state) == null) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "service needs ingress network, but no ingress network is present");
+        }
+        List<Integer> extra = proxy.getNamedList().stream()
+                .map(ProxyRule::getPort)
+                .filter(each -> each != 0 && each != port)
+                .distinct()
+                .sorted()
+                .toList();
+        List<Integer> published = ProxyLabels.tcpPorts(spec)
+                .filter(each -> each.getPublishMode() == PortConfig.PublishMode.INGRESS)
+                .map(PortConfig::getTargetPort)
+                .toList();
+        routed.getTaskBuilder()
+                .setProxyPort(port)
+                .addAllProxyExtraPorts(extra)
+                .setProxyNeedsSkep(Lookups.hasIngressPorts(spec.getEndpoint())
+                        && !(published.contains(port) && published.containsAll(extra)));
+        return routed.setProxy(proxy).build();
+    }
+
+    /** Returns whether a service is on the network {@code host}, so that its routes lead to ports of its nodes. */
+    public static boolean isOnHost(ClusterState state, ServiceSpec spec) {
+        return Lookups.networksOf(spec).stream()
+                .map(config -> Lookups.network(state, config.getTarget()))
+                .anyMatch(network -> network != null
+                        && network.getSpec().getAnnotations().getName().equals("host"));
+    }
+
+    private static void checkReachable(ServiceSpec spec) {
+        if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
+            throw conflicting("a job; use the mode replicated or global");
+        }
+        HostOptions options = spec.getTask().getContainer().getHostOptions();
+        if (options.getNoNetwork()) {
+            throw conflicting("io.skep.network-mode; put the proxy labels on a service that has its own network");
+        }
+        if (!options.getNetworkService().isEmpty()) {
+            throw conflicting("io.skep.network-mode; as with published ports, put the labels on service "
+                    + options.getNetworkService() + ", and name each further route there: " + ProxyLabels.PREFIX
+                    + "NAME.host, " + ProxyLabels.PREFIX + "NAME.port");
         }
     }
 
@@ -164,23 +182,23 @@ public final class ProxyResolver {
 
     /** Returns a port of the proxy that a service publishes, or 0. */
     public static int publishedProxyPort(ProxySettings settings, Service service) {
-        return ProxyLabels.tcpPorts(service.getSpec())
-                .mapToInt(PortConfig::getPublishedPort)
-                .filter(port -> port == settings.getHttpPort() || port == settings.getHttpsPort())
+        ServiceSpec spec = service.getSpec();
+        List<ProxyRule> onHost = spec.getProxy().getHostPort() == 0 ? List.of() : ProxyRules.of(spec);
+        return Stream.concat(
+                        ProxyLabels.tcpPorts(spec).map(PortConfig::getPublishedPort),
+                        onHost.stream().map(ProxyRule::getPort))
+                .filter(RouteTable.ports(settings)::contains)
                 .findFirst()
                 .orElse(0);
     }
 
     private static void checkNames(RouteTable table, String serviceId, ServiceSpec spec) {
-        for (String host : spec.getProxy().getHostsList()) {
-            ProxyRoute holder = table.holder(host, spec.getProxy().getPath());
-            if (holder != null && !holder.getServiceId().equals(serviceId)) {
-                throw new CommandException(
-                        Code.ALREADY_EXISTS,
-                        table.url(holder) + " is already in use by "
-                                + (holder.getDashboard()
-                                        ? "the dashboard; choose another name"
-                                        : "service " + holder.getServiceName() + "; choose another name or path"));
+        for (ProxyRule rule : ProxyRules.of(spec)) {
+            for (String host : rule.getHostsList()) {
+                ProxyRoute holder = table.holder(host, rule.getPath());
+                if (holder != null && !holder.getServiceId().equals(serviceId)) {
+                    throw table.inUse(holder);
+                }
             }
         }
     }

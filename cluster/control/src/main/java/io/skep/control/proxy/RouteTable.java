@@ -1,17 +1,21 @@
 package io.skep.control.proxy;
 
 import io.skep.common.network.ProxySyntax;
+import io.skep.control.model.CommandException;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
+import io.skep.wire.ExternalRoute;
 import io.skep.wire.PrivateCa;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxySpec;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -67,6 +71,9 @@ public final class RouteTable {
                     .setDashboard(true)
                     .build());
         }
+        for (ExternalRoute external : settings.getExternalRoutesList()) {
+            table.add(external.getRule(), ExternalRoutes.backend(external));
+        }
         state.services().values().stream()
                 .filter(service -> service.getSpec().hasProxy())
                 .sorted(PRECEDENCE)
@@ -95,19 +102,28 @@ public final class RouteTable {
     }
 
     void addRoutesOf(Service service) {
-        ProxySpec proxy = service.getSpec().getProxy();
-        for (String host : proxy.getHostsList()) {
-            boolean lanOnly = proxy.getClients() == ProxySpec.Clients.BY_NAME
+        ServiceSpec spec = service.getSpec();
+        for (ProxyRule rule : ProxyRules.of(spec)) {
+            add(
+                    rule,
+                    ProxyRoute.newBuilder()
+                            .setServiceId(service.getId())
+                            .setServiceName(DisplayFormat.serviceName(service))
+                            .setDirect(spec.getProxy().getHostPort() != 0)
+                            .setExtraPort(rule.getPort() != ProxyRules.mainPort(spec)));
+        }
+    }
+
+    private void add(ProxyRule rule, ProxyRoute.Builder route) {
+        route.setPath(rule.getPath()).setPort(rule.getPort());
+        if (rule.hasOptions()) {
+            route.setOptions(rule.getOptions());
+        }
+        for (String host : rule.getHostsList()) {
+            boolean lanOnly = rule.getClients() == ProxySpec.Clients.BY_NAME
                     ? isOrWasLanName(host)
-                    : proxy.getClients() != ProxySpec.Clients.PUBLIC;
-            add(ProxyRoute.newBuilder()
-                    .setHost(host)
-                    .setPath(proxy.getPath())
-                    .setLanOnly(lanOnly)
-                    .setServiceId(service.getId())
-                    .setServiceName(DisplayFormat.serviceName(service))
-                    .setPort(service.getSpec().getTask().getProxyPort())
-                    .build());
+                    : rule.getClients() != ProxySpec.Clients.PUBLIC;
+            add(route.setHost(host).setLanOnly(lanOnly).build());
         }
     }
 
@@ -165,8 +181,40 @@ public final class RouteTable {
         return host.endsWith(suffix) ? host.substring(0, host.length() - suffix.length()) : "";
     }
 
+    /** Returns the ports that the proxy listens on. */
+    public static List<Integer> ports(ProxySettings settings) {
+        return settings.hasTunnel()
+                ? List.of(
+                        settings.getHttpPort(),
+                        settings.getHttpsPort(),
+                        settings.getTunnel().getPort())
+                : List.of(settings.getHttpPort(), settings.getHttpsPort());
+    }
+
+    /** Returns the port in a name's URL. The clients of a LAN name do not pass the router. */
+    public static int httpsPort(ProxySettings settings, String host) {
+        return settings.getOutsidePort() == 0 || ProxySyntax.isUnder(host, settings.getLanDomain())
+                ? settings.getHttpsPort()
+                : settings.getOutsidePort();
+    }
+
+    /** Returns what a route belongs to, for messages. */
+    public static String owner(ProxyRoute route) {
+        if (route.getDashboard()) {
+            return "the dashboard";
+        }
+        return route.getServiceId().isEmpty() ? "an external route" : "service " + route.getServiceName();
+    }
+
+    CommandException inUse(ProxyRoute holder) {
+        return new CommandException(
+                CommandException.Code.ALREADY_EXISTS,
+                url(holder) + " is already in use by " + owner(holder) + "; choose another name"
+                        + (holder.getDashboard() ? "" : " or path"));
+    }
+
     public String url(ProxyRoute route) {
-        int port = settings.getHttpsPort();
+        int port = httpsPort(settings, route.getHost());
         return "https://" + route.getHost() + (port == HTTPS_PORT ? "" : ":" + port) + route.getPath();
     }
 }

@@ -18,6 +18,7 @@ public enum TaskFeature {
     SHIPPED_FILES("files from the project directory", SkepLabel.FILES.level(), TaskFeature.NO_DOCKER),
     PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
     PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
+    PROXY_PORTS("proxy routes to several ports", FeatureLevel.OBSERVED_APPS, 17),
     /** Other nodes give every task on the ingress network outside access. */
     PROXY_TO_INTERNAL(
             "proxy routes to a service with only internal networks", FeatureLevel.OBSERVED_APPS, TaskFeature.NO_DOCKER);
@@ -45,6 +46,9 @@ public enum TaskFeature {
         }
         if (spec.getProxyPort() != 0) {
             features.add(spec.getProxyNeedsSkep() ? PROXY_BESIDE_PORTS : PROXY);
+            if (spec.getProxyExtraPortsCount() > 0) {
+                features.add(PROXY_PORTS);
+            }
             if (hasOnlyInternalNetworks(task)) {
                 features.add(PROXY_TO_INTERNAL);
             }

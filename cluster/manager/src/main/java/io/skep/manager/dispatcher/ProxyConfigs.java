@@ -4,14 +4,18 @@ import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.login.DashboardBackends;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.proxy.HostBackends;
+import io.skep.control.proxy.RouteFeatures;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyConfigUpdate;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxyRouteOrBuilder;
 import io.skep.wire.ServedCertificate;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +36,10 @@ final class ProxyConfigs {
     static boolean isAffectedBy(Commit commit) {
         boolean enabled = RouteTable.settings(commit.before()).getEnabled()
                 || RouteTable.settings(commit.after()).getEnabled();
-        return enabled && !tables(commit.before()).equals(tables(commit.after()));
+        return enabled
+                && (!tables(commit.before()).equals(tables(commit.after()))
+                        || commit.events().stream()
+                                .anyMatch(event -> HostBackends.isAffectedBy(commit.after(), event)));
     }
 
     private static List<?> tables(ClusterState state) {
@@ -42,12 +49,33 @@ final class ProxyConfigs {
     /** Returns the configuration for a node, or null if it runs no proxy and so must not get the keys. */
     @Nullable
     ProxyConfig of(ClusterState state, Node node) {
-        return RouteTable.settings(state).getEnabled() && NodeCapabilities.runsProxy(node) ? current(state) : null;
+        if (!RouteTable.settings(state).getEnabled() || !NodeCapabilities.runsProxy(node)) {
+            return null;
+        }
+        ProxyConfig all = current(state);
+        return NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS ? all : forOlderNodes(all);
+    }
+
+    private static ProxyConfig forOlderNodes(ProxyConfig all) {
+        List<ProxyRoute> routes = RouteFeatures.forOlderNodes(all.getRoutesList());
+        return routes.size() == all.getRoutesCount()
+                ? all
+                : all.toBuilder().clearRoutes().addAllRoutes(routes).build();
+    }
+
+    private static boolean isOnHost(ProxyRouteOrBuilder route) {
+        return route.getDirect() && !route.getServiceId().isEmpty();
+    }
+
+    private boolean hasStaleAddresses(ClusterState state) {
+        return config.getRoutesList().stream()
+                .anyMatch(route -> isOnHost(route)
+                        && !route.getAddressesList().equals(HostBackends.addresses(state, route.getServiceId())));
     }
 
     private synchronized ProxyConfig current(ClusterState state) {
         List<?> latest = tables(state);
-        if (!latest.equals(tables)) {
+        if (!latest.equals(tables) || hasStaleAddresses(state)) {
             ProxyConfig built = build(state);
             // The same instance makes each session's comparison trivial.
             config = built.equals(config) ? config : built;
@@ -65,6 +93,9 @@ final class ProxyConfigs {
                 .setAcmeThumbprint(ServedCertificates.acmeThumbprint(state));
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
             route.setMaintenance(StackIsolation.isInMaintenance(state, route.getServiceId()));
+            if (isOnHost(route)) {
+                route.addAllAddresses(HostBackends.addresses(state, route.getServiceId()));
+            }
         }
         if (!config.getSettings().getDashboardHost().isEmpty()) {
             config.setDashboard(DashboardBackends.of(state));

@@ -9,14 +9,27 @@ import java.net.InetAddress;
  * reuse of its connections.
  *
  * @param block the number of the block, below {@link #BLOCKS}
- * @param targetPort the port of tasks on Docker Engines; tasks on Skep nodes announce their own
+ * @param targetPort the port in the tasks
+ * @param extraPort whether that is another than the service's main port. A task on a Skep node that lacks the main port
+ *     gets the connections on its own main port, as during an update that changes it
+ * @param sticky whether each of the first {@link #SLOTS} addresses stands for one task instead, the same on all nodes
  */
-public record ProxyBackend(int block, int targetPort) {
+public record ProxyBackend(int block, int targetPort, boolean extraPort, boolean sticky) {
+    public static final int SLOTS = 128;
     public static final Subnet RANGE = Subnet.parse("127.128.0.0/10");
     public static final int BLOCK_SIZE = 512;
     public static final int BLOCKS = 8192;
 
     static final String BLOCK_MASK = "255.255.254.0";
+
+    public ProxyBackend(int block, int targetPort) {
+        this(block, targetPort, false, false);
+    }
+
+    /** Returns the service of a backend's id, which is {@code SERVICE} or {@code SERVICE/DETAIL}. */
+    public static String serviceId(String backendId) {
+        return backendId.split("/", 2)[0];
+    }
 
     /** Returns the first address of the block. */
     public InetAddress address() {

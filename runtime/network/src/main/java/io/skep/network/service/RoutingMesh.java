@@ -21,9 +21,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -434,7 +434,7 @@ final class RoutingMesh {
             all = List.copyOf(services.values());
             hosts = peers;
             proxyBackends.forEach((id, backend) -> {
-                PublishedService service = services.get(id);
+                PublishedService service = services.get(ProxyBackend.serviceId(id));
                 proxied.put(backend, service == null ? Map.of() : service.tasks());
             });
         }
@@ -634,23 +634,21 @@ final class RoutingMesh {
 
     private void publishToProxy(
             ProxyBackend backend, Map<List<Port>, List<Task>> tasksByPorts, boolean hasGateway, DesiredState wanted) {
-        List<String> targets = new ArrayList<>();
-        tasksByPorts.forEach((group, tasks) -> proxyPort(group, backend.targetPort())
-                .ifPresentOrElse(
-                        port -> targets.addAll(route(
-                                port,
-                                Objects.requireNonNull(TunnelPorts.of(group).get(port)),
-                                tasks,
-                                hasGateway,
-                                wanted)),
-                        () -> {
-                            // A Docker Engine filters a task's ingress address only if the task has ingress ports.
-                            List<Task> open = tasks.stream()
-                                    .filter(task -> group.isEmpty() && task.location() instanceof Location.DockerNode)
-                                    .toList();
-                            int number = backend.targetPort();
-                            targets.addAll(route(new Port("tcp", number, number), number, open, hasGateway, wanted));
-                        }));
+        Map<InetAddress, String> byTask = new LinkedHashMap<>();
+        tasksByPorts.forEach((group, tasks) -> {
+            int number = backend.targetPort();
+            Optional<Port> announced = proxyPort(group, backend);
+            Port port = announced.orElse(new Port("tcp", number, number));
+            int tunnelPort = TunnelPorts.of(group).getOrDefault(port, number);
+            for (Task task : tasks) {
+                // A Docker Engine filters a task's ingress address only if the task has ingress ports.
+                if (announced.isPresent() || (group.isEmpty() && task.location() instanceof Location.DockerNode)) {
+                    route(port, tunnelPort, List.of(task), hasGateway, wanted)
+                            .forEach(target -> byTask.put(task.address(), target));
+                }
+            }
+        });
+        List<String> targets = List.copyOf(byTask.values());
         boolean onDocker = tasksByPorts.values().stream()
                 .flatMap(List::stream)
                 .anyMatch(task -> task.enabled() && task.location() instanceof Location.DockerNode);
@@ -664,15 +662,23 @@ final class RoutingMesh {
         String address = Subnet.text(backend.address());
         wanted.rules().element("closed-proxied", address, "");
         if (!targets.isEmpty()) {
-            wanted.rules().chains().put("proxy-" + address, MeshRules.roundRobin("tcp", targets));
+            wanted.rules()
+                    .chains()
+                    .put(
+                            "proxy-" + address,
+                            backend.sticky() ? StickyRules.of(backend, byTask) : MeshRules.roundRobin("tcp", targets));
             wanted.rules().element("proxied", address, "goto proxy-" + address);
         }
     }
 
     /** Returns the port that a task announces for the proxy, or else a published one with the same target. */
-    private static Optional<Port> proxyPort(List<Port> ports, int target) {
+    private static Optional<Port> proxyPort(List<Port> ports, ProxyBackend backend) {
+        int target = backend.targetPort();
+        if (ports.contains(Port.forProxy(target))) {
+            return Optional.of(Port.forProxy(target));
+        }
         return ports.stream()
-                .filter(Port::isForProxy)
+                .filter(port -> port.isForProxy() && !backend.extraPort())
                 .findFirst()
                 .or(() -> ports.stream()
                         .filter(port -> port.protocol().equals("tcp") && port.target() == target)

@@ -1,0 +1,70 @@
+package io.skep.control.proxy;
+
+import io.skep.common.network.ProxySyntax;
+import io.skep.store.ClusterState;
+import io.skep.wire.Command;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySpec;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateProxy;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Tells what needs feature level 6 from what the proxy of level 5 can do. */
+public final class RouteFeatures {
+    private RouteFeatures() {}
+
+    /** Returns whether a command stores routes or settings that managers of level 5 would misread. */
+    public static boolean areUsedBy(ClusterState state, Command command) {
+        return switch (command.getKindCase()) {
+            case CREATE_SERVICE ->
+                areRequested(state, command.getCreateService().getSpec(), null);
+            case UPDATE_SERVICE ->
+                areRequested(
+                        state,
+                        command.getUpdateService().getSpec(),
+                        state.services().get(command.getUpdateService().getServiceId()));
+            case UPDATE_PROXY -> areUsedBy(state, command.getUpdateProxy());
+            default -> false;
+        };
+    }
+
+    private static boolean areUsedBy(ClusterState state, UpdateProxy change) {
+        return change.getOutsidePort() != 0
+                || change.getTunnel().getPort() != 0
+                || change.getPutRoutesCount() > 0
+                || (change.getEnabled()
+                        && state.services().values().stream()
+                                .map(Service::getSpec)
+                                .anyMatch(spec -> ProxyResolver.isInactive(spec)
+                                        && areIn(state, spec, ProxyLabels.parseIfValid(spec))));
+    }
+
+    private static boolean areRequested(ClusterState state, ServiceSpec spec, @Nullable Service current) {
+        return areIn(state, spec, ProxyResolver.requested(state, spec, current));
+    }
+
+    private static boolean areIn(ClusterState state, ServiceSpec spec, ProxySpec proxy) {
+        return proxy.hasOptions()
+                || proxy.getNamedCount() > 0
+                || proxy.getHostsList().stream().anyMatch(ProxySyntax::isWildcard)
+                || (proxy.getHostsCount() > 0 && ProxyResolver.isOnHost(state, spec));
+    }
+
+    /** Returns the routes for a node of level 5. It loses whole names, or a shorter path would get the requests. */
+    public static List<ProxyRoute> forOlderNodes(List<ProxyRoute> routes) {
+        Set<String> withheld = routes.stream()
+                .filter(route -> route.hasOptions()
+                        || route.getDirect()
+                        || route.getExtraPort()
+                        || ProxySyntax.isWildcard(route.getHost()))
+                .map(ProxyRoute::getHost)
+                .collect(Collectors.toSet());
+        return routes.stream()
+                .filter(route -> !withheld.contains(route.getHost()))
+                .toList();
+    }
+}

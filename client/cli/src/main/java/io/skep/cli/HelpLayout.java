@@ -13,7 +13,7 @@ final class HelpLayout {
                     "Deploy applications", List.of("stack", "update", "job", "secret", "config", "registry", "proxy")),
             new Section(
                     "Monitor and troubleshoot",
-                    List.of("status", "why", "notify", "top", "dashboard", "net", "doctor")),
+                    List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),
             new Section("Manage data", List.of("volume", "backup")),
             new Section(
                     "Manage the cluster", List.of("cluster", "node", "address", "devices", "user", "access", "certs")),

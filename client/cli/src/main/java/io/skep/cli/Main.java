@@ -13,6 +13,7 @@ import io.skep.cli.daemon.DaemonCommand;
 import io.skep.cli.dashboard.DashboardCommand;
 import io.skep.cli.doctor.DoctorCommand;
 import io.skep.cli.job.JobCommand;
+import io.skep.cli.logs.LogsCommand;
 import io.skep.cli.net.NetCommand;
 import io.skep.cli.node.DevicesCommand;
 import io.skep.cli.node.NodeCommand;
@@ -128,6 +129,7 @@ public final class Main implements Runnable {
         all.put("devices", () -> new CommandLine(new DevicesCommand(terminal)));
         all.put("doctor", () -> new CommandLine(new DoctorCommand(terminal)));
         all.put("job", () -> JobCommand.commandLine(terminal));
+        all.put("logs", () -> new CommandLine(new LogsCommand(raw)));
         all.put("net", () -> NetCommand.commandLine(terminal));
         all.put("node", () -> NodeCommand.commandLine(terminal));
         all.put("rebalance", () -> FormerSpelling.of("rebalance", new RebalanceCommand(terminal)));

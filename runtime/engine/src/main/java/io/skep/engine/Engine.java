@@ -32,6 +32,7 @@ import io.skep.engine.gc.EngineGarbage;
 import io.skep.engine.gc.ImageUseTimes;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
+import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.runtime.AppArmor;
 import io.skep.engine.runtime.CgroupParent;
@@ -332,11 +333,16 @@ public final class Engine implements AutoCloseable {
                 new NetworkFiles(directory, settings.networks()),
                 executor);
         networking.reconcileHost();
+        TaskLogs taskLogs = new TaskLogs(root.resolve("logs"), InstantSource.system());
+        long expiryMinutes = TaskLogs.EXPIRY_PERIOD.toMinutes();
+        var _ = timer.scheduleWithFixedDelay(
+                () -> executor.execute(taskLogs::expire), expiryMinutes, expiryMinutes, TimeUnit.MINUTES);
         ContainerContext parts = new ContainerContext(
                 containerd,
                 layers,
                 opened.pipes(),
                 directory,
+                taskLogs,
                 settings.execRoot().resolve("pipes"),
                 networking,
                 new VolumeMounts(
@@ -519,6 +525,7 @@ public final class Engine implements AutoCloseable {
                                         services,
                                         layerCache(),
                                         cacheDirectories,
+                                        now.context().taskLogs(),
                                         () -> now.context()
                                                 .containerd()
                                                 .contentRoot()

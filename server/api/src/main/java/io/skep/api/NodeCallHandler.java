@@ -13,6 +13,7 @@ import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.logs.LocalLogEndpoints;
 import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
 import io.skep.api.status.DaemonLogEndpoints;
@@ -52,6 +53,7 @@ public final class NodeCallHandler {
         Routes.addContainers(forManagers, engineProvider);
         new ContainerList(engineProvider).addTo(forManagers);
         new PeerBlobEndpoint(engineProvider).addTo(forManagers);
+        new LocalLogEndpoints(engineProvider).addTo(forManagers);
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);
         DaemonLogEndpoints.addLocalTo(forManagers);

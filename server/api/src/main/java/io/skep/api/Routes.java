@@ -30,6 +30,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
 import io.skep.api.login.UserEndpoints;
+import io.skep.api.logs.LogSearchEndpoints;
 import io.skep.api.proxy.ProxyCertificateEndpoints;
 import io.skep.api.proxy.ProxyEndpoints;
 import io.skep.api.remote.ClusterBuildNodes;
@@ -113,6 +114,7 @@ public final class Routes {
                 .addTo(router);
         new ProxyCertificateEndpoints(new ClusterProvider(node), node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
+        new LogSearchEndpoints(node, null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
         return router;
     }
@@ -173,6 +175,7 @@ public final class Routes {
                 .addTo(router);
         new ProxyCertificateEndpoints(new ClusterProvider(seen), node).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
+        new LogSearchEndpoints(node, caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;
     }

@@ -14,6 +14,7 @@ import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Mount;
 import io.skep.engine.record.PortBindings;
+import io.skep.engine.record.TaskOrigin;
 import io.skep.wire.PortConfig;
 import io.skep.wire.PortStatus;
 import io.skep.wire.Reachability;
@@ -307,7 +308,11 @@ final class EngineController implements TaskController {
         }
         try (var _ = executor.containers().startLimit().acquire()) {
             cancellation.check();
-            CreateContainer complete = create;
+            CreateContainer complete = create.toBuilder()
+                    .setOrigin(TaskOrigin.newBuilder()
+                            .putAllServiceLabels(task.getServiceAnnotations().getLabelsMap())
+                            .setSpecVersion(task.getSpecVersion().getIndex()))
+                    .build();
             container =
                     executor.networks().create(task, () -> executor.containers().create(wanted.name(), complete, ""));
         } catch (EngineException e) {

@@ -451,6 +451,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 files.remove(taskId);
             }
         }
+        // The next cluster that this node joins must not read them.
+        containers().taskLogs().clear();
         sharedVolumes.removeAll();
         replicas.takeAllDown();
         connector = null;

@@ -8,6 +8,7 @@ import static io.skep.cli.engine.JsonFields.texts;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.logs.FailureLogs;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
 import io.skep.http.ApiRequest;
@@ -58,12 +59,14 @@ public final class WhyCommand implements Callable<Integer> {
         JsonView response = daemon.api()
                 .get("/skep/why/" + ApiRequest.encode(name)
                         + (type.isEmpty() ? "" : "?type=" + ApiRequest.encode(type)));
+        response = FailureLogs.addTo(response, daemon.api());
         if (format.isJson()) {
             terminal.printJson(response);
             return CommandLine.ExitCode.OK;
         }
 
         print(response, terminal.out());
+        FailureLogs.print(response, terminal.out());
         return 0;
     }
 

@@ -31,6 +31,7 @@ const VIEWS = new Map([
   ['stacks', { section: 'stacks', load: () => import('./views/stacks.js') }],
   ['stack', { section: 'stacks', load: () => import('./views/stack.js') }],
   ['deploy', { section: 'stacks', load: () => import('./views/deploy.js') }],
+  ['logs', { section: 'stacks', load: () => import('./views/logs.js') }],
   ['jobs', { section: 'jobs', load: () => import('./views/jobs.js') }],
   ['job', { section: 'jobs', load: () => import('./views/job.js') }],
   ['volumes', { section: 'volumes', load: () => import('./views/volumes.js') }],

@@ -92,6 +92,10 @@ final class ForwardedLog implements ContainerLog {
         copy.containerStopped();
     }
 
+    ContainerLog localCopy() {
+        return copy;
+    }
+
     @Override
     public boolean isReadable() {
         return copy.isReadable();

@@ -2,6 +2,7 @@ package io.skep.engine.log;
 
 import io.skep.engine.record.ContainerRecord;
 import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -36,9 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonFileLog implements ContainerLog {
     private static final int READ_BYTES = 64 << 10;
-
-    /** Far more than the JSON of the longest line. */
-    private static final int ENTRY_BYTES_MAX = 8 * LineSplitter.LINE_BYTES_MAX;
 
     private final Path path;
     private final long sizeBytesMax;
@@ -237,6 +235,32 @@ final class JsonFileLog implements ContainerLog {
         }
     }
 
+    /**
+     * Opens the lines written so far.
+     *
+     * @param follow whether the snapshot gets a cursor for all later lines, until the log is closed
+     */
+    LogSnapshot snapshot(boolean follow) throws IOException {
+        LogSnapshot snapshot = new LogSnapshot();
+        lock.lock();
+        try {
+            for (Path file : files().reversed()) {
+                snapshot.add(file);
+            }
+            if (follow) {
+                Cursor rest = new Cursor(generation, sizeBytes);
+                rest.untilClosed = true;
+                snapshot.continueWith(rest);
+            }
+            return snapshot;
+        } catch (IOException e) {
+            snapshot.close();
+            throw e;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private Cursor all() throws IOException {
         lock.lock();
         try {
@@ -347,16 +371,16 @@ final class JsonFileLog implements ContainerLog {
      * A read position that advances through all files of the log. Unless it follows, it stops where the log ended when
      * it was created, because a container may write faster than it is read.
      */
-    private final class Cursor implements AutoCloseable {
+    final class Cursor implements Closeable {
         private final long lastGeneration = generation;
         private final long lastBytes = sizeBytes;
         private long at;
         private long offset;
         private InputStream in;
-        private byte[] buffer = new byte[READ_BYTES];
+        private final EntryBuffer entries = new EntryBuffer();
 
-        /** Number of buffered bytes that belong to an incomplete entry. */
-        private int begun;
+        /** Whether following also waits while the container is not running. */
+        private boolean untilClosed;
 
         /** Called under the lock. */
         Cursor(long generation, long offsetBytes) throws IOException {
@@ -372,34 +396,18 @@ final class JsonFileLog implements ContainerLog {
          */
         @Nullable
         List<LogLine> next(boolean follow) throws IOException, InterruptedException {
-            List<LogLine> lines = new ArrayList<>();
+            List<LogLine> lines = List.of();
             while (lines.isEmpty()) {
-                int length = fill(follow);
-                if (length == 0) {
+                if (fill(follow) == 0) {
                     return null;
                 }
-                int end = begun + length;
-                int start = 0;
-                byte[] bytes = buffer;
-                for (int i = begun; i < end; i++) {
-                    if (bytes[i] == '\n') {
-                        LogLine line = JsonLogEntry.decode(bytes, start, i);
-                        if (line != null) {
-                            lines.add(line);
-                        }
-                        start = i + 1;
-                    }
-                }
-                begun = end - start;
-                System.arraycopy(buffer, start, buffer, 0, begun);
-                if (begun == ENTRY_BYTES_MAX) {
-                    // Too long for a valid entry. The rest of the line is invalid too.
-                    begun = 0;
-                } else if (begun == buffer.length) {
-                    buffer = Arrays.copyOf(buffer, ENTRY_BYTES_MAX);
-                }
+                lines = entries.decode();
             }
             return lines;
+        }
+
+        private boolean mayGrow() {
+            return untilClosed ? !closed : live;
         }
 
         /** Reads into the buffer after the incomplete entry; returns the byte count, or 0 at the end of the log. */
@@ -410,18 +418,19 @@ final class JsonFileLog implements ContainerLog {
                 lock.lock();
                 try {
                     newest = generation;
-                    waits = follow && live;
+                    waits = follow && mayGrow();
                 } finally {
                     lock.unlock();
                 }
                 // Both values are sampled before the read: if the file was already rotated or the container had exited,
                 // EOF is final.
-                int freeBytes = buffer.length - begun;
-                long most = follow || at < lastGeneration ? freeBytes : at > lastGeneration ? 0 : lastBytes - offset;
+
+                long most =
+                        follow || at < lastGeneration ? Long.MAX_VALUE : at > lastGeneration ? 0 : lastBytes - offset;
                 if (most <= 0) {
                     return 0;
                 }
-                int length = in.read(buffer, begun, (int) Math.min(freeBytes, most));
+                int length = entries.fill(in, most);
                 if (length > 0) {
                     offset += length;
                     return length;
@@ -430,13 +439,13 @@ final class JsonFileLog implements ContainerLog {
                 try {
                     if (at < newest) {
                         in.close();
-                        begun = 0;
+                        entries.clear();
                         at = Math.max(at + 1, oldest());
                         offset = 0;
                         in = open(at);
                     } else if (!waits) {
                         return 0;
-                    } else if (generation == newest && live && in.available() == 0) {
+                    } else if (generation == newest && mayGrow() && in.available() == 0) {
                         news.await();
                     }
                 } finally {

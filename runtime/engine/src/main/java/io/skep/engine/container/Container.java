@@ -248,6 +248,7 @@ public final class Container implements CommitSource {
                 context.mounts().release(record, volumes);
                 // Delete the log first: it may have filled the disk, and containerd needs free space.
                 log.close();
+                context.taskLogs().archive(id());
                 context.records().deleteAllButRecord(id());
                 storage.delete();
                 context.records().delete(id());

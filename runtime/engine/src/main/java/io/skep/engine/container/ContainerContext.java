@@ -5,6 +5,7 @@ import io.skep.common.Timings;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.LayerStore;
 import io.skep.engine.device.CdiSpecs;
+import io.skep.engine.log.TaskLogs;
 import io.skep.engine.runtime.HostFeatures;
 import io.skep.engine.runtime.Runtimes;
 import io.skep.engine.volume.DockerDataRoot;
@@ -35,6 +36,7 @@ public record ContainerContext(
         LayerStore layers,
         Pipes pipes,
         ContainerRecordStore records,
+        TaskLogs taskLogs,
         Path pipeDirectory,
         Networking networking,
         MountProvider mounts,

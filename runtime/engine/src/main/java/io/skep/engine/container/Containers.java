@@ -7,6 +7,7 @@ import io.skep.common.Times;
 import io.skep.engine.device.NvidiaRuntime;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.log.LogDrivers;
+import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
@@ -85,7 +86,9 @@ public final class Containers {
         this.logs = logs;
         this.defaults = usual;
         for (ContainerRecord record : parts.records().load()) {
-            byId.put(record.getId(), new Container(parts, record, logs.open(record), this::unregister));
+            Container container = new Container(parts, record, logs.open(record), this::unregister);
+            parts.taskLogs().add(container.log(), container::record);
+            byId.put(record.getId(), container);
             idByName.put(record.getName(), record.getId());
             parts.mounts().register(record);
         }
@@ -320,6 +323,9 @@ public final class Containers {
                 .putAllEndpoints(request.getNetworkingConfig().getEndpointsConfigMap())
                 .setState(ContainerState.newBuilder().setStatus(ContainerStatus.CREATED))
                 .setSnapshotter(context.layers().snapshotter());
+        if (request.hasOrigin()) {
+            record.setOrigin(request.getOrigin());
+        }
         boolean made = false;
         ContainerLog log = null;
         try {
@@ -337,6 +343,7 @@ public final class Containers {
             log = logs.open(complete);
             Container container = new Container(context, complete, log, this::unregister);
             container.create(image);
+            context.taskLogs().add(log, container::record);
             byId.put(id, container);
             made = true;
             return container;
@@ -450,6 +457,10 @@ public final class Containers {
                     + "\". You have to remove (or rename) that container to be able to reuse that name.");
         }
         return wanted;
+    }
+
+    public TaskLogs taskLogs() {
+        return context.taskLogs();
     }
 
     /** Returns a container's log path, or null unless it uses the json-file driver. */

@@ -1,5 +1,6 @@
 package io.skep.engine.gc;
 
+import io.skep.engine.log.TaskLogs;
 import io.skep.engine.workspace.BuildWorkspace.CacheRecord;
 import io.skep.engine.workspace.CacheDirectories;
 import io.skep.engine.workspace.LayerCache;
@@ -15,9 +16,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lists what an engine can remove to free disk space: unused images and build cache, and never volumes. */
+/**
+ * Lists what an engine can remove to free disk space: archived logs, unused images and build cache, and never volumes.
+ */
 public final class EngineGarbage implements DiskCollector.Garbage {
     private static final Logger LOG = LoggerFactory.getLogger(EngineGarbage.class);
+
+    /** Still enough to explain the latest failures. */
+    private static final long ARCHIVED_LOG_BYTES_MIN = 16 << 20;
 
     private final UnusedImages images;
     private final ImageUseTimes uses;
@@ -25,6 +31,7 @@ public final class EngineGarbage implements DiskCollector.Garbage {
     private final ServiceImages.Source services;
     private final LayerCache layers;
     private final CacheDirectories directories;
+    private final TaskLogs logs;
     private final Supplier<Path> contentDisk;
     private final Path engineDisk;
 
@@ -41,6 +48,7 @@ public final class EngineGarbage implements DiskCollector.Garbage {
             ServiceImages.Source services,
             LayerCache layers,
             CacheDirectories directories,
+            TaskLogs logs,
             Supplier<Path> contentDisk,
             Path engineDisk) {
         this.images = images;
@@ -49,6 +57,7 @@ public final class EngineGarbage implements DiskCollector.Garbage {
         this.services = services;
         this.layers = layers;
         this.directories = directories;
+        this.logs = logs;
         this.contentDisk = contentDisk;
         this.engineDisk = engineDisk;
     }
@@ -67,6 +76,8 @@ public final class EngineGarbage implements DiskCollector.Garbage {
     @Override
     public List<Reclaimable> list() {
         List<Reclaimable> all = new ArrayList<>(listImages());
+        all.add(new Reclaimable(
+                "archived logs", engineDisk, Instant.EPOCH, () -> logs.shrinkArchive(ARCHIVED_LOG_BYTES_MIN)));
         for (CacheRecord layer : layers.all()) {
             all.add(new Reclaimable("build cache " + layer.id(), contentDisk.get(), layers.lastUsed(layer), () -> {
                 boolean removed = !layers.evict(layer::equals).isEmpty();

@@ -16,6 +16,7 @@ import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;
+import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateContainer;
@@ -116,6 +117,7 @@ public final class TestEngine implements AutoCloseable {
                     new LayerStore(fixture.containerd, "overlayfs"),
                     pipes,
                     directory,
+                    new TaskLogs(fixture.directory.resolve("logs"), InstantSource.system()),
                     fixture.directory.resolve("pipes"),
                     networking,
                     new VolumeMounts(

@@ -95,11 +95,16 @@ public final class AuditLog {
                         && isAudited(route));
     }
 
-    /** Returns whether a route is audited: it changes state, or accesses a container's processes or files. */
+    /**
+     * Returns whether a route is audited: it changes state, searches logs, or accesses a container's processes or
+     * files.
+     */
     static boolean isAudited(String route) {
         boolean reads = route.startsWith("GET ") || route.startsWith("HEAD ");
         return !READ_ONLY_ROUTES.contains(route)
-                && (!reads || RoutePermissions.required(route) == RoutePermissions.Permission.EXEC);
+                && (!reads
+                        || route.equals("GET /skep/logs/{names}")
+                        || RoutePermissions.required(route) == RoutePermissions.Permission.EXEC);
     }
 
     /**

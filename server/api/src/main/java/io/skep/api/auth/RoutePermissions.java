@@ -77,6 +77,8 @@ final class RoutePermissions {
                 "GET /skep/usage",
                 "GET /skep/jobs",
                 "GET /skep/jobs/{id}",
+                "GET /skep/logs/{names}",
+                "GET /skep/failures/{id}",
                 "GET /skep/stack-updates",
                 "GET /skep/stack-updates/{id}",
                 "GET /skep/stacks/{name}/progress",

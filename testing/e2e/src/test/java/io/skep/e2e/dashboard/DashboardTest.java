@@ -155,6 +155,9 @@ class DashboardTest {
         browser.type("/ready");
         browser.awaitText("2 of 4 lines");
         audit.check("logs");
+        browser.type(Browser.TAB + "All");
+        browser.awaitText("End of logs.", "2 lines");
+        assertThat(browser.text(".log")).contains("shop_web.1", "shop_web.2").doesNotContain("hello");
 
         browser.press("Details");
         browser.press("shop_web.1");

@@ -1,6 +1,6 @@
-// Reads the logs of a service or task as lines.
+// Reads and searches logs, as lines.
 
-import { streamBytes } from './api.js';
+import { streamBytes, streamJson } from './api.js';
 
 // eslint-disable-next-line no-control-regex -- it matches terminal escape sequences
 const TERMINAL_ESCAPES = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?)/g;
@@ -8,7 +8,10 @@ const TASK_ID = /com\.docker\.swarm\.task\.id=(\w+)/;
 const HEADER_BYTES = 8;
 const NEWLINE = 10;
 
-/** @typedef {{stream: 'stdout' | 'stderr' | 'notice', time: string, taskId: string, text: string}} LogLine */
+/** @typedef {{stream: 'stdout' | 'stderr' | 'notice', time: string, taskId: string, text: string, source?: string}} LogLine */
+
+/** @param {string} text */
+export const plainText = (text) => text.replace(TERMINAL_ESCAPES, '').trimEnd();
 
 /**
  * @param {number} stream the frame's type: 1 for stdout, 2 for stderr, 3 for an error of the daemon
@@ -24,7 +27,7 @@ function parseFrame(stream, frame) {
     stream: stream === 2 ? 'stderr' : 'stdout',
     time: fields[1],
     taskId: TASK_ID.exec(fields[2])?.[1] ?? '',
-    text: fields[3].replace(TERMINAL_ESCAPES, '').trimEnd(),
+    text: plainText(fields[3]),
   };
 }
 
@@ -60,3 +63,19 @@ export function streamLogs(kind, id, options, signal, onLine) {
     partial = bytes.slice(start);
   });
 }
+
+/**
+ * Searches the logs that the nodes keep, which include those of removed tasks.
+ * @param {string} name a stack, service or task
+ * @param {{tail: number, follow?: boolean, since?: string, grep?: string}} options
+ * @param {AbortSignal} signal
+ * @param {(line: LogLine) => void} onLine
+ */
+export const searchLogs = (name, options, signal, onLine) =>
+  streamJson(`skep/logs/${encodeURIComponent(name)}`, { ignorecase: true, ...options }, signal, (entry) => {
+    if (entry.Warning) {
+      onLine({ stream: 'notice', time: '', taskId: '', text: `Warning: ${entry.Warning}` });
+    } else if (entry.Time) {
+      onLine({ stream: entry.Stream, time: entry.Time, taskId: entry.TaskID ?? '', source: entry.Source, text: plainText(entry.Text) });
+    }
+  });

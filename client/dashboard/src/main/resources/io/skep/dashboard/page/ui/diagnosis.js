@@ -3,7 +3,7 @@
 import { isUnsupported } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capitalize, plural } from '../lib/format.js';
-import { streamLogs } from '../lib/log-stream.js';
+import { plainText, streamLogs } from '../lib/log-stream.js';
 import { poll, query } from '../lib/query.js';
 import { hasFailed, newestFirst, taskName } from '../state/model.js';
 import { card, empty, link, properties, relativeTime, whenLoaded } from './components.js';
@@ -58,6 +58,16 @@ function lastLogLines(ownerId, failed) {
       : h('div', { class: 'log' }, lines.map((line) => h('p', { class: line.stream }, h('span', {}, line.text)))))));
 }
 
+/** @param {string} id a service or task that has failed */
+function firstFailure(id) {
+  /** @type {{Name: string, TaskID: string, Time: string, Reason: string, Lines: string[]}[]} */
+  const [first, last] = poll(`skep/failures/${encodeURIComponent(id)}`, {}, 30_000).data?.Failures ?? [];
+  return last && card({ title: `First failure of ${first.Name}`, aside: link([`${first.Reason}, `, relativeTime(Date.parse(first.Time))], 'logs', first.TaskID) },
+    first.Lines.length === 0
+      ? empty('The task wrote no logs.')
+      : h('div', { class: 'log' }, first.Lines.map((line) => h('p', {}, h('span', {}, plainText(line))))));
+}
+
 /**
  * @param {'service' | 'task' | 'node'} type
  * @param {string} id
@@ -68,5 +78,6 @@ export function diagnosis(type, id, tasks = []) {
   const [failed] = newestFirst(tasks.filter((task) => hasFailed(task) && task.containerId));
   return h('div', { class: 'pair' },
     !isUnsupported(result.error) && card('Diagnosis', whenLoaded(result, explanationText)),
-    failed && lastLogLines(id, failed));
+    failed && lastLogLines(id, failed),
+    failed && type !== 'node' && firstFailure(id));
 }

@@ -1,14 +1,18 @@
-// The live, searchable log of a service or task. It manages its own elements, because it may hold thousands of lines.
+// The log of a stack, service or task: live, or searched on the nodes. It manages its own elements, because it may hold thousands of lines.
 
 import { h, inputValue, render } from '../lib/dom.js';
-import { errorMessage, escapeControls, formatClock, formatNumber, plural } from '../lib/format.js';
-import { streamLogs } from '../lib/log-stream.js';
+import { errorMessage, escapeControls, formatClock, formatDateTime, formatNumber, plural } from '../lib/format.js';
+import { searchLogs, streamLogs } from '../lib/log-stream.js';
 import { cluster } from '../state/cluster.js';
 import { taskName } from '../state/model.js';
 
 const LINES_MAX = 5000;
 const TAIL = 500;
 const FLUSH_MILLIS = 50;
+const TYPING_MILLIS = 500;
+
+/** By the value of the search's parameter "since". */
+const PERIODS = [['', 'Live'], ['1h', 'Last hour'], ['24h', 'Last day'], ['72h', 'Last 3 days'], ['0', 'All kept logs']];
 
 /** @typedef {import('../lib/log-stream.js').LogLine} LogLine */
 /** @typedef {LogLine & {source: string, element: HTMLElement}} Row */
@@ -34,26 +38,61 @@ class LogViewer {
   /** @type {LogLine[]} */
   pending = [];
   term = '';
+  since = '';
+  searching = false;
+  typing = 0;
   closed = new AbortController();
 
   /**
    * @param {HTMLElement} container
-   * @param {'service' | 'task'} kind
+   * @param {'service' | 'task' | 'name'} kind
    * @param {string} id
    */
   constructor(container, kind, id) {
     this.kind = kind;
+    this.id = id;
+    const onchange = (/** @type {Event} */ event) => {
+      this.since = inputValue(event);
+      this.load();
+    };
     const oninput = (/** @type {Event} */ event) => this.search(inputValue(event));
     render(container, [
-      h('header', {}, h('input', { type: 'search', placeholder: 'Search logs', 'aria-label': 'Search logs', oninput }), h('span', { class: 'quiet' })),
+      h('header', {},
+        h('div', { class: 'actions' },
+          h('input', { type: 'search', placeholder: 'Search logs', 'aria-label': 'Search logs', oninput }),
+          h('select', { 'aria-label': 'Period', onchange }, PERIODS.map(([value, label]) => h('option', { value }, label)))),
+        h('span', { class: 'quiet' })),
       h('div', { class: 'log', tabindex: 0, role: 'log', 'aria-live': 'off', 'aria-label': 'Log lines' }),
     ]);
     this.counter = /** @type {HTMLElement} */ (container.querySelector('.quiet'));
     this.list = /** @type {HTMLElement} */ (container.querySelector('.log'));
-    streamLogs(kind, id, { tail: TAIL, follow: true }, this.closed.signal, (line) => this.add(line))
-      .then(() => 'End of logs.', errorMessage)
-      .then((text) => this.add({ stream: 'notice', time: '', taskId: '', text }));
+    this.load();
+  }
+
+  /** Replaces the lines with those of the selected period. */
+  load() {
+    this.close();
+    this.closed = new AbortController();
+    const { signal } = this.closed;
+    this.rows = [];
+    this.pending = [];
+    this.list.replaceChildren();
+    this.searching = Boolean(this.since);
+    const add = (/** @type {LogLine} */ line) => signal.aborted || this.add(line);
+    const live = { tail: TAIL, follow: true };
+    const lines = this.since || this.kind === 'name'
+      ? searchLogs(this.id, this.since ? { tail: LINES_MAX, since: this.since, grep: this.term } : live, signal, add)
+      : streamLogs(this.kind, this.id, live, signal, add);
+    lines.then(() => 'End of logs.', errorMessage).then((text) => {
+      this.searching &&= signal.aborted;
+      add({ stream: 'notice', time: '', taskId: '', text });
+    });
     this.showCount();
+  }
+
+  close() {
+    clearTimeout(this.typing);
+    this.closed.abort();
   }
 
   /** @param {LogLine} line */
@@ -79,7 +118,7 @@ class LogViewer {
    */
   insert(line) {
     const task = this.kind === 'service' ? cluster.tasks.get(line.taskId) : undefined;
-    const row = { ...line, text: escapeControls(line.text), source: task ? taskName(task) : '', element: document.createElement('p') };
+    const row = { ...line, text: escapeControls(line.text), source: line.source ?? (task ? taskName(task) : ''), element: document.createElement('p') };
     row.element.className = line.stream;
     this.draw(row);
     const index = line.time ? this.rows.findLastIndex((other) => other.time <= line.time) + 1 : this.rows.length;
@@ -89,26 +128,34 @@ class LogViewer {
 
   /** @param {Row} row */
   draw({ element, time, source, text }) {
-    element.hidden = !`${source} ${text}`.toLowerCase().includes(this.term);
-    render(element, [time && h('time', {}, formatClock(time)), source && h('b', {}, source), h('span', {}, highlight(text, this.term))]);
+    element.hidden = Boolean(time) && !`${source} ${text}`.toLowerCase().includes(this.term);
+    const formatTime = new Date(time).toDateString() === new Date().toDateString() ? formatClock : formatDateTime;
+    render(element, [time && h('time', {}, formatTime(time)), source && h('b', {}, source), h('span', {}, highlight(text, this.term))]);
   }
 
   /** @param {string} text */
   search(text) {
     this.term = text.toLowerCase();
+    if (this.since) {
+      this.close();
+      this.typing = window.setTimeout(() => this.load(), TYPING_MILLIS);
+      return;
+    }
     this.rows.forEach((row) => this.draw(row));
     this.list.scrollTop = this.list.scrollHeight;
     this.showCount();
   }
 
   showCount() {
-    const matches = this.term && `${formatNumber(this.rows.filter((row) => !row.element.hidden).length)} of `;
-    this.counter.textContent = matches + plural(this.rows.length, 'line');
+    const lines = this.rows.filter((row) => row.time);
+    const matches = this.term && !this.since ? `${formatNumber(lines.filter((row) => !row.element.hidden).length)} of ` : '';
+    const limited = this.rows.length === LINES_MAX ? 'the newest ' : '';
+    this.counter.textContent = this.searching ? 'Searching…' : matches + limited + plural(lines.length, 'line');
   }
 }
 
 /**
- * @param {'service' | 'task'} kind
+ * @param {'service' | 'task' | 'name'} kind
  * @param {string} id
  */
 export const logViewer = (kind, id) => h('div', {
@@ -116,6 +163,6 @@ export const logViewer = (kind, id) => h('div', {
   class: 'card fill',
   mount: (/** @type {HTMLElement} */ element) => {
     const viewer = new LogViewer(element, kind, id);
-    return () => viewer.closed.abort();
+    return () => viewer.close();
   },
 });

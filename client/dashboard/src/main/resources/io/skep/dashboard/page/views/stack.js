@@ -8,7 +8,7 @@ import { clusterStatus } from '../state/findings.js';
 import { servicesByStack, stackStatus, totalReplicas } from '../state/model.js';
 import { followedStack, followedStacks, stackUpdates } from '../state/updates.js';
 import { actionBar, actionButtons } from '../ui/action-dialog.js';
-import { card, notFound, pageHeader } from '../ui/components.js';
+import { card, link, notFound, pageHeader } from '../ui/components.js';
 import { findingsList } from '../ui/findings-list.js';
 import { serviceTable } from '../ui/service-table.js';
 import { commitHistory, gitSource, updateHistory } from '../ui/update-tables.js';
@@ -41,7 +41,7 @@ export default function stackPage({ id: name }) {
       actions: actionBar([removeStack(name, services, Boolean(followed))], { label: 'Edit', permission: `stack deploy ${name}`, open: () => navigate('deploy', name) }),
     }),
     findings.length > 0 && card('Needs attention', findingsList(findings)),
-    card('Services', serviceTable(services, {})),
+    card({ title: 'Services', aside: link('Logs', 'logs', name) }, serviceTable(services, {})),
     followed && gitCards(followed),
     updates.length > 0 && card('Deployments', updateHistory(updates)),
   ];

@@ -39,7 +39,7 @@ export default function stacks() {
     changedAt: Math.max(...services.map((service) => Date.parse(service.UpdatedAt))),
   }));
   return [
-    pageHeader({ title: 'Stacks', actions: h('div', { class: 'action-bar' }, h('div', { class: 'actions' }, field, button), reasonList([reason])) }),
+    pageHeader({ title: 'Stacks', actions: h('div', { class: 'action-bar' }, h('div', { class: 'actions' }, field, link('Logs', 'logs'), button), reasonList([reason])) }),
     card('', table({
       label: 'Stacks',
       rows,

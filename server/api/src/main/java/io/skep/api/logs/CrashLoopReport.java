@@ -1,0 +1,128 @@
+package io.skep.api.logs;
+
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ParallelCalls;
+import io.skep.api.http.JsonOut;
+import io.skep.control.model.TaskStates;
+import io.skep.engine.log.CrashLoops;
+import io.skep.engine.record.LogQuery;
+import io.skep.engine.record.LogSeries;
+import io.skep.engine.record.TaskRun;
+import io.skep.engine.record.TaskRuns;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/** Finds the first and the last failure of a crash loop in the nodes' archives, which outlast the task history. */
+final class CrashLoopReport {
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final int LINES = 10;
+
+    private final ClusterAccess cluster;
+    private final LogAccess access;
+    private final Set<String> warnings = new ConcurrentSkipListSet<>();
+
+    CrashLoopReport(ClusterAccess cluster, LogAccess access) {
+        this.cluster = cluster;
+        this.access = access;
+    }
+
+    /** Describes the slot of these tasks that failed last, unless it has recovered; then no node is asked. */
+    byte[] describe(Collection<Task> tasks) throws InterruptedException {
+        Optional<Task> failed = tasks.stream()
+                .filter(task -> task.getStatus().getState() == TaskState.FAILED
+                        && tasks.stream().noneMatch(other -> supersedes(other, task)))
+                .max(Comparator.comparing(TaskStates::statusTime));
+        Map<TaskRun, Node> runs = failed.isEmpty() ? Map.of() : runs(failed.get());
+        List<TaskRun> loop = CrashLoops.latest(runs.keySet());
+        List<TaskRun> ends = loop.size() <= 1 ? loop : List.of(loop.getFirst(), loop.getLast());
+        List<Optional<List<String>>> lines = ParallelCalls.run(
+                ends.stream()
+                        .<Callable<List<String>>>map(run -> () -> lastLines(run, Objects.requireNonNull(runs.get(run))))
+                        .toList(),
+                TIMEOUT);
+        return JsonOut.object(out -> {
+            out.array("Failures", ends, (item, run) -> {
+                item.text("TaskID", run.getTaskId());
+                item.text("Name", DisplayFormat.name(failed.orElseThrow()));
+                item.textOrOmit("Node", access.nameOf(Objects.requireNonNull(runs.get(run))));
+                item.time("Time", run.getFinishedAt());
+                item.text("Reason", run.getFailure());
+                item.texts("Lines", lines.get(ends.indexOf(run)).orElse(List.of()));
+            });
+            out.texts("Warnings", warnings);
+        });
+    }
+
+    private boolean supersedes(Task later, Task failed) {
+        if (!TaskStates.createdAt(later).isAfter(TaskStates.createdAt(failed))
+                || !DisplayFormat.name(later).equals(DisplayFormat.name(failed))) {
+            return false;
+        }
+        return switch (later.getStatus().getState()) {
+            case COMPLETE -> true;
+            case RUNNING ->
+                !TaskStates.sameVersion(later, failed)
+                        || TaskStates.createdAt(later).plus(CrashLoops.STABLE).isBefore(cluster.now());
+            default -> false;
+        };
+    }
+
+    /** Returns the tasks of a failed task's slot and version, with their nodes. */
+    private Map<TaskRun, Node> runs(Task failed) throws InterruptedException {
+        LogSeries series = BrokeredLogs.seriesOf(failed);
+        List<Node> nodes = cluster.localState().nodes().values().stream()
+                .filter(node -> NodeLogStream.isSupportedBy(node) && access.allows(series, node))
+                .toList();
+        List<Optional<TaskRuns>> answers = ParallelCalls.run(
+                nodes.stream()
+                        .<Callable<TaskRuns>>map(node -> () -> TaskRuns.parseFrom(NodeRequests.send(
+                                cluster, node, "POST", LocalLogEndpoints.RUNS, series.toByteString())))
+                        .toList(),
+                TIMEOUT);
+        Map<TaskRun, Node> runs = new HashMap<>();
+        for (int i = 0; i < nodes.size(); i++) {
+            if (answers.get(i).isEmpty()) {
+                warnings.add(access.incomplete(nodes.get(i), "it did not answer"));
+            }
+            for (TaskRun run :
+                    answers.get(i).orElse(TaskRuns.getDefaultInstance()).getRunsList()) {
+                if (run.getSpecVersion() == failed.getSpecVersion().getIndex()) {
+                    runs.put(run, nodes.get(i));
+                }
+            }
+        }
+        return runs;
+    }
+
+    private List<String> lastLines(TaskRun run, Node node) throws InterruptedException {
+        List<String> lines = new ArrayList<>();
+        try (NodeLogStream stream = new NodeLogStream(node, reason -> warnings.add(access.incomplete(node, reason)))) {
+            stream.open(
+                    cluster,
+                    LogQuery.newBuilder()
+                            .addNames(run.getTaskId())
+                            .setTail(LINES)
+                            .build());
+            stream.count((_, _, _) -> {});
+            for (FoundLine line = stream.next(); line != null && lines.size() < LINES; line = stream.next()) {
+                lines.add(line.text().toStringUtf8().stripTrailing());
+            }
+        }
+        return lines;
+    }
+}

@@ -158,6 +158,12 @@ class DashboardTest {
         browser.type(Browser.TAB + "All");
         browser.awaitText("End of logs.", "2 lines");
         assertThat(browser.text(".log")).contains("shop_web.1", "shop_web.2").doesNotContain("hello");
+        browser.press("shop");
+        browser.awaitText("shop_mail");
+        browser.press("Logs");
+        browser.awaitTextIn(".log", "shop_web.1", "cannot reach smtp.example");
+        audit.check("stack-logs");
+        browser.run("history.go(-2)");
 
         browser.press("Details");
         browser.press("shop_web.1");

@@ -47,8 +47,11 @@ final class BrowserConnection implements Runnable {
     private static final int IDLE_MILLIS_MAX = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
-    private static final List<CharSequence> FROM_ENGINE =
-            List.of(HttpHeaderNames.CONTENT_TYPE, HttpHeaderNames.CONTENT_LENGTH, "Api-Version");
+    private static final List<CharSequence> FROM_ENGINE = List.of(
+            HttpHeaderNames.CONTENT_TYPE,
+            HttpHeaderNames.CONTENT_DISPOSITION,
+            HttpHeaderNames.CONTENT_LENGTH,
+            "Api-Version");
 
     /** The Content Security Policy: the page may load only its own files, so displayed text cannot inject content. */
     private static final String PAGE_POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"

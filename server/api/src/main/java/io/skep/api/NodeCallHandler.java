@@ -19,6 +19,8 @@ import io.skep.api.remote.PeerBlobEndpoint;
 import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.LocalUsageEndpoint;
 import io.skep.api.system.SettingProgressEndpoints;
+import io.skep.api.usage.UsageHistory;
+import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
@@ -48,7 +50,7 @@ public final class NodeCallHandler {
     private final EngineProvider engineProvider;
 
     /** @param engine the container engine, or null if this node has none */
-    public NodeCallHandler(@Nullable Engine engine, Path dataRoot) {
+    public NodeCallHandler(@Nullable Engine engine, Path dataRoot, UsageHistory usage) {
         engineProvider = new EngineProvider(engine);
         Routes.addContainers(forManagers, engineProvider);
         new ContainerList(engineProvider).addTo(forManagers);
@@ -58,6 +60,7 @@ public final class NodeCallHandler {
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);
         DaemonLogEndpoints.addLocalTo(forManagers);
         new LocalUsageEndpoint(engine, dataRoot).addTo(forManagers);
+        UsageHistoryEndpoints.addToNode(forManagers, usage);
         new RegistryReplicationEndpoints(engineProvider).addTo(forManagers);
     }
 

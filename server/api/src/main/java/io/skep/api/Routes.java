@@ -64,7 +64,9 @@ import io.skep.api.system.SettingProgressEndpoints;
 import io.skep.api.system.SystemEndpoints;
 import io.skep.api.system.UnsupportedEndpoints;
 import io.skep.api.system.WhyEndpoints;
+import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.ClusterVolumeEndpoints;
+import io.skep.api.volume.VolumeFileEndpoints;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.control.access.AuthorizedView;
@@ -77,11 +79,13 @@ import io.skep.registry.RegistryPermissions;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
 import io.skep.store.ClusterState;
+import io.skep.wire.Access;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +98,11 @@ public final class Routes {
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
         Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
         new ClusterVolumeEndpoints(new ClusterProvider(node), surveyor, () -> true).addTo(router);
+        addFilesAndHistory(
+                router,
+                engine,
+                node,
+                () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()));
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
         new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
@@ -134,6 +143,7 @@ public final class Routes {
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
         Router router = of(engine, seen, events, networks, engineProvider, surveyor);
         new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
+        addFilesAndHistory(router, engine, node, () -> CallerPermissions.of(node.access(), caller));
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
         // Replicas are counted on all managers, including those hidden from the caller.
@@ -178,6 +188,14 @@ public final class Routes {
         new LogSearchEndpoints(node, caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));
         return router;
+    }
+
+    /** These endpoints need the whole state, and check the caller's permissions themselves. */
+    private static void addFilesAndHistory(
+            Router router, EngineInfo engine, SwarmNode node, Supplier<CallerPermissions> permissions) {
+        new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
+        new VolumeFileEndpoints(node, ResticDirectories.of(engine.dataRoot(), engine.execRoot()), permissions)
+                .addTo(router);
     }
 
     /** Returns a router with only the cluster registry, for local processes with administrator permissions. */

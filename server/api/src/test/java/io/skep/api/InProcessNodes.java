@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import io.skep.api.usage.UsageHistory;
 import io.skep.common.NodeConditions;
 import io.skep.node.NodeCallResponder;
 import io.skep.node.NodeRunner;
@@ -55,7 +56,7 @@ public final class InProcessNodes implements AutoCloseable {
     private final List<Runnable> closers = new ArrayList<>();
 
     public Started start(Path root) throws IOException {
-        return start(root, new NodeCallHandler(null, root)::handle);
+        return start(root, new NodeCallHandler(null, root, new UsageHistory(root, InstantSource.system()))::handle);
     }
 
     Started start(Path root, NodeCallResponder calls) throws IOException {

@@ -7,6 +7,8 @@ import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backup.ManagerBackupCluster;
+import io.skep.api.usage.UsageHistory;
+import io.skep.api.usage.UsageSampler;
 import io.skep.api.volume.DataCheckRunner;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupScheduler;
@@ -175,7 +177,8 @@ final class Daemon {
         Engine engine = engine();
         ApiListeners listeners =
                 register("listeners", new ApiListeners(configuration, serviceManager, serverCertificates));
-        NodeRunner node = new NodeRunner(nodeSettings(engine, clock));
+        UsageHistory usage = register("usage history", new UsageHistory(configuration.dataRoot(), clock));
+        NodeRunner node = new NodeRunner(nodeSettings(engine, clock, usage));
         EngineInfo info = engineInfo(dataDirectory.engineId());
         ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy(), conditions));
         // Closed before the API server, so that requests are still served during the leadership transfer.
@@ -224,6 +227,7 @@ final class Daemon {
             webhooks.check(proxy);
         });
         listeners.open(server);
+        schedule(UsageSampler.PERIOD, new UsageSampler(usage, engine, configuration.dataRoot(), clock)::check);
         HeapTrimmer heap = HeapTrimmer.ofThisProcess();
         schedule(HeapTrimmer.PERIOD, () -> {
             if (mayPause(node.cluster())) {
@@ -305,7 +309,7 @@ final class Daemon {
         return made;
     }
 
-    private NodeSettings nodeSettings(@Nullable Engine engine, TrustedClock clock) {
+    private NodeSettings nodeSettings(@Nullable Engine engine, TrustedClock clock, UsageHistory usage) {
         Configuration.Swarm swarm = configuration.swarm();
         return new NodeSettings(
                 configuration.dataRoot(),
@@ -320,7 +324,7 @@ final class Daemon {
                 configuration.lan().interfaceName(),
                 lanNames(),
                 engine == null ? null : createProxy(engine),
-                new NodeCallHandler(engine, configuration.dataRoot())::handle,
+                new NodeCallHandler(engine, configuration.dataRoot(), usage)::handle,
                 swarm.dockerDataRoot(),
                 swarm.backupInterval(),
                 conditions,

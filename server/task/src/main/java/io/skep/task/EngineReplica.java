@@ -2,6 +2,8 @@ package io.skep.task;
 
 import io.grpc.Status;
 import io.skep.agent.exec.ReplicaDevice;
+import io.skep.agent.exec.ReplicaDevice.Disk;
+import io.skep.agent.exec.ReplicaDevice.Link;
 import io.skep.common.EngineException;
 import io.skep.common.ReplicaPorts;
 import io.skep.common.Subnet;
@@ -15,6 +17,7 @@ import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.KernelFile;
 import io.skep.network.kernel.ReplicaEncryption;
+import io.skep.wire.Peer;
 import io.skep.wire.ReplicaOrder;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -23,7 +26,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A replica on this host: a DRBD resource, and the engine's volume in its file system. */
@@ -187,7 +192,8 @@ final class EngineReplica implements ReplicaDevice {
                         && container.record().getMountsList().stream()
                                 .anyMatch(mount -> mount.getSource().startsWith(resource.mountPoint() + "/")))
                 .map(container -> Thread.startVirtualThread(() -> kill(container)))
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
+        kills.addAll(volumes.replicas().users().interrupt(resource.mountPoint()));
         // A process cannot die while its write is frozen, and the freeze may begin at any time.
         long deadline = System.nanoTime() + KILL_WAIT.toNanos();
         boolean aborted = false;

@@ -33,7 +33,9 @@ public final class VolumeCommand implements Runnable {
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new VolumeCommand())
                 .addSubcommand(new VolumeAdoptCommand(terminal))
+                .addSubcommand(new VolumeDownloadCommand(terminal))
                 .addSubcommand(new VolumeExportCommand(terminal))
+                .addSubcommand(new VolumeFilesCommand(terminal))
                 .addSubcommand(new VolumeImportCommand(terminal))
                 .addSubcommand(new VolumeInspectCommand(terminal))
                 .addSubcommand(new VolumeListCommand(terminal))

@@ -8,7 +8,6 @@ import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -38,8 +37,19 @@ final class VolumeRestoreCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NAME", description = "Volume name")
     private String name = "";
 
-    @Option(names = "--at", paramLabel = "TIME", converter = TimeConverter.class, description = TimeConverter.HELP)
-    private @Nullable Instant at;
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            converter = VolumeFileOptions.BackupTime.class,
+            description = TimeConverter.HELP)
+    private String at = VolumeFileOptions.BackupTime.LATEST;
+
+    @Option(
+            names = "--path",
+            paramLabel = "PATH",
+            description =
+                    "Restore only this file or directory, keep the present one as PATH.replaced-TIME, and restart nothing. Not for the files of a database")
+    private @Nullable String path;
 
     @Option(names = "--to", paramLabel = "NODE", description = "Node that gets the volume (default: its owner)")
     private String node = "";
@@ -56,16 +66,42 @@ final class VolumeRestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (path != null) {
+            restorePath(path);
+            return CommandLine.ExitCode.OK;
+        }
         warnAboutTarget();
         JsonView response = daemon.api()
                 .post(
                         VolumeCommand.path(name) + "/restore",
-                        Map.of("Node", node, "At", at == null ? "" : at.toString(), "Cluster", cluster));
+                        Map.of(
+                                "Node",
+                                node,
+                                "At",
+                                at.equals(VolumeFileOptions.BackupTime.LATEST) ? "" : at,
+                                "Cluster",
+                                cluster));
         terminal.out()
                 .println("Restored volume " + name + " on node " + JsonFields.text(response, "Node") + " from "
                         + ResponseText.describeSnapshot(response) + ".");
         VolumeTasks.awaitOrWarn(terminal, daemon, List.of(name));
         return CommandLine.ExitCode.OK;
+    }
+
+    private void restorePath(String file) throws IOException {
+        if (!node.isEmpty()) {
+            throw new IOException("--path restores into the live volume, wherever that is; omit --to");
+        }
+        JsonView response =
+                daemon.api().post(VolumeFileOptions.uri(name, "/files/restore", file, at, cluster), Map.of());
+        terminal.out()
+                .println("Restored " + file + " in volume " + name + " from " + ResponseText.describeSnapshot(response)
+                        + ".");
+        if (response.has("Replaced")) {
+            terminal.out()
+                    .println("The former version is " + response.text("Replaced")
+                            + "; a process that has it open uses it until it restarts.");
+        }
     }
 
     private void warnAboutTarget() throws IOException {

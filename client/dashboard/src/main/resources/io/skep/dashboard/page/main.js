@@ -27,6 +27,7 @@ const VIEWS = new Map([
   ['node', { section: 'nodes', load: () => import('./views/node.js') }],
   ['services', { section: 'services', load: () => import('./views/services.js') }],
   ['service', { section: 'services', load: () => import('./views/service.js') }],
+  ['usage', { section: 'services', load: () => import('./views/usage.js') }],
   ['task', { section: 'services', load: () => import('./views/task.js') }],
   ['stacks', { section: 'stacks', load: () => import('./views/stacks.js') }],
   ['stack', { section: 'stacks', load: () => import('./views/stack.js') }],

@@ -49,7 +49,7 @@ public final class SharedVolumeRules {
     }
 
     /** Returns the ID of the cluster file system that a node has mounted, or the empty string. */
-    static String fileSystemId(@Nullable Node node) {
+    public static String fileSystemId(@Nullable Node node) {
         if (node != null) {
             for (PluginDescription plugin : node.getDescription().getEngine().getPluginsList()) {
                 if (plugin.getType().equals(SharedVolumeTerms.ROOT_PLUGIN_TYPE)) {

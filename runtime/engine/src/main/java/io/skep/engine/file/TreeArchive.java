@@ -397,7 +397,7 @@ public final class TreeArchive {
     }
 
     /** Decodes a name whose raw bytes were read as Latin-1. */
-    private static String name(String read) {
+    static String name(String read) {
         return FileNames.decode(read.getBytes(StandardCharsets.ISO_8859_1));
     }
 
@@ -621,7 +621,7 @@ public final class TreeArchive {
     }
 
     /** Deletes an entry recursively without following symlinks, even ones created concurrently. */
-    private static void delete(Entry place) throws IOException {
+    public static void delete(Entry place) throws IOException {
         if (LinuxFiles.deleteUnder(place.directoryFd(), place.name())) {
             return;
         }

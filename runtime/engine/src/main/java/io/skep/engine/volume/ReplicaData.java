@@ -43,6 +43,7 @@ public final class ReplicaData {
 
     private final Volumes volumes;
     private final Map<String, Long> demands = new ConcurrentHashMap<>();
+    private final ReplicaUsers users = new ReplicaUsers();
 
     ReplicaData(Volumes volumes) {
         this.volumes = volumes;
@@ -67,6 +68,10 @@ public final class ReplicaData {
         return Objects.requireNonNull(Path.of(volume.getMountpoint()).getParent());
     }
 
+    public ReplicaUsers users() {
+        return users;
+    }
+
     /** Returns how much free space a copy is waiting for in a volume. */
     public long demandBytes(String name) {
         return demands.getOrDefault(name, 0L);
@@ -74,7 +79,10 @@ public final class ReplicaData {
 
     /** Waits until a volume has grown enough for a copy of a directory. If it cannot, the copy says what is missing. */
     public void reserve(Volume volume, Path source) throws IOException {
-        long bytes = footprintBytes(source);
+        reserve(volume, footprintBytes(source));
+    }
+
+    public void reserve(Volume volume, long bytes) throws IOException {
         FileStore disk = Files.getFileStore(home(volume));
         long deadline = System.nanoTime() + GROWTH_WAIT.toNanos();
         demands.put(volume.getName(), bytes);

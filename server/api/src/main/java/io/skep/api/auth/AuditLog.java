@@ -1,5 +1,6 @@
 package io.skep.api.auth;
 
+import io.netty.handler.codec.http.QueryStringDecoder;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.TaskContainers;
 import io.skep.api.http.ApiException;
@@ -124,6 +125,23 @@ public final class AuditLog {
             LOG.trace("audit: failed to parse request body", e);
             return "";
         }
+    }
+
+    /** Returns the file and the backup that a request about a volume's files names, as options. */
+    static String describeFile(String route, String uri) {
+        StringBuilder text = new StringBuilder();
+        if (route.contains(" /skep/volumes/{name}/files")) {
+            try {
+                new QueryStringDecoder(uri).parameters().forEach((name, values) -> {
+                    if (name.matches("path|at|cluster") && !values.getFirst().isEmpty()) {
+                        text.append(" --" + name + " " + bounded(values.getFirst(), RULE_LENGTH_MAX));
+                    }
+                });
+            } catch (IllegalArgumentException e) {
+                LOG.trace("audit: failed to parse query", e);
+            }
+        }
+        return text.toString();
     }
 
     /** Reads the body as its endpoint does, so that no spelling of a key hides a change from the log. */

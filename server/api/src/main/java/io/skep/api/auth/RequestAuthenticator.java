@@ -153,7 +153,8 @@ public final class RequestAuthenticator {
         if (match == null) {
             return handle(channel, method, uri, headers, handler);
         }
-        String object = AuditLog.describeTarget(node.cluster(), match, body.toByteArray());
+        String object = AuditLog.describeTarget(node.cluster(), match, body.toByteArray())
+                + AuditLog.describeFile(match.route(), uri);
         Reply reply = handle(channel, method, uri, headers, handler);
         audit.add(caller(channel), clientAddress(channel), match.route(), object, reply.status());
         return reply;

@@ -249,7 +249,7 @@ public final class RepositoryEndpoints {
         return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, RepositoryEndpoints::write)));
     }
 
-    private static void write(JsonOut out, ResticSnapshot snapshot) {
+    public static void write(JsonOut out, ResticSnapshot snapshot) {
         out.text("Snapshot", snapshot.shortId());
         time(out, "Time", snapshot.time());
         out.text("Tag", snapshot.tag());

@@ -34,6 +34,7 @@ public final class LocalVolumeEndpoints {
         NodeContents.addToNode(router, engineProvider);
         VolumeComparisonEndpoints.addToNode(router, engineProvider);
         new LocalTransferEndpoints(engineProvider).addTo(router);
+        new LocalFileEndpoints(engineProvider).addTo(router);
     }
 
     /** The body has one name per line, or is empty for all volumes. */

@@ -104,7 +104,7 @@ final class VolumeTransferEndpoints {
         requireNoBind(state, name);
         Node node = namedOrOwner(call, state, name);
         if (node == null) {
-            node = only(holders(state, name), name);
+            node = onlyHolder(state, name);
         }
         VolumeRecord volume = state.volumes().get(name);
         if (volume != null
@@ -127,6 +127,11 @@ final class VolumeTransferEndpoints {
         }
         VolumeRecord volume = state.volumes().get(name);
         return volume == null ? null : state.nodes().get(volume.getNodeId());
+    }
+
+    /** Returns the node that has a volume without an owner. */
+    Node onlyHolder(ClusterState state, String name) throws InterruptedException {
+        return only(holders(state, name), name);
     }
 
     private List<Node> holders(ClusterState state, String name) throws InterruptedException {

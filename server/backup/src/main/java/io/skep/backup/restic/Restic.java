@@ -270,9 +270,10 @@ public final class Restic implements AutoCloseable {
     }
 
     /** Like {@link #restore}, but also accepts a snapshot of a single regular file. */
-    public Path restoreEntry(String snapshot, Path target) throws IOException, InterruptedException {
+    public Path restoreEntry(String snapshot, Path target, String... flags) throws IOException, InterruptedException {
         List<String> arguments =
                 new ArrayList<>(List.of("restore", snapshot, "--verify", "--target", target.toString()));
+        arguments.addAll(List.of(flags));
         byte[] help = read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX);
         if (new String(help, StandardCharsets.UTF_8).contains("--sparse")) {
             arguments.add("--sparse");
@@ -360,7 +361,7 @@ public final class Restic implements AutoCloseable {
         return retryWhileLocked(timeout, left -> executeOnce(left, arguments, output));
     }
 
-    private <T> T executeOnce(Duration timeout, List<String> arguments, ResticProcess.Output<T> output)
+    <T> T executeOnce(Duration timeout, List<String> arguments, ResticProcess.Output<T> output)
             throws IOException, InterruptedException {
         ResticProcess process = process();
         T result = process.run(command(arguments), timeout, output);

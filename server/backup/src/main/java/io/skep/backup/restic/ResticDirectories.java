@@ -18,9 +18,15 @@ public record ResticDirectories(Path credentials, Path cache, Path staging) {
                 execRoot.resolve("restic"), dataRoot.resolve("restic/cache"), dataRoot.resolve("restic/staging"));
     }
 
+    /** Returns the directory for single paths that cannot be staged beside their volume. */
+    public Path pathStaging() {
+        return staging.resolveSibling("paths");
+    }
+
     /** Deletes the credential and staging files that a killed daemon left behind. */
     public void clean() throws IOException {
         AtomicFiles.deleteTree(credentials);
         AtomicFiles.deleteTree(staging);
+        AtomicFiles.deleteTree(pathStaging());
     }
 }

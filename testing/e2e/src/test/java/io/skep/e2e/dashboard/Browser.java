@@ -236,6 +236,10 @@ final class Browser implements AutoCloseable {
                 Map.of("actions", List.of(Map.of("type", "key", "id", "keyboard", "actions", actions))));
     }
 
+    void saveDownloadsIn(Path directory) {
+        devTools("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
+    }
+
     /** Chooses a file in the page's file field. */
     void upload(Path file) {
         Map<?, ?> field = (Map<?, ?>) Objects.requireNonNull(run("return document.querySelector('input[type=file]')"));

@@ -38,6 +38,12 @@ function queryString(parameters) {
   return search.size ? `?${search}` : '';
 }
 
+/**
+ * @param {string} path
+ * @param {Parameters} parameters
+ */
+export const apiUrl = (path, parameters) => API_ROOT + path + queryString(parameters);
+
 let leaving = false;
 
 /** Navigates only once, because each further failed request would restart the navigation. */
@@ -89,7 +95,7 @@ async function send(method, url, body, signal) {
  * @param {AbortSignal} [signal]
  */
 export const call = (method, path, parameters = {}, body = undefined, signal = undefined) =>
-  send(method, API_ROOT + path + queryString(parameters), body, signal);
+  send(method, apiUrl(path, parameters), body, signal);
 
 /**
  * @param {string} path

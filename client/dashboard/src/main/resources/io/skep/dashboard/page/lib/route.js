@@ -1,6 +1,6 @@
 // The location within the dashboard: #/VIEW/ID/TAB.
 
-/** @typedef {{view: string, id: string, tab: string}} Route */
+/** @typedef {{view: string, id: string, tab: string, rest: string[]}} Route */
 
 /** @param {string} part */
 function decode(part) {
@@ -13,8 +13,8 @@ function decode(part) {
 
 /** @returns {Route} */
 export function currentRoute() {
-  const [view = '', id = '', tab = ''] = location.hash.replace(/^#\/?/, '').split('/').map(decode);
-  return { view, id, tab };
+  const [view = '', id = '', tab = '', ...rest] = location.hash.replace(/^#\/?/, '').split('/').map(decode);
+  return { view, id, tab, rest };
 }
 
 /** @param {string[]} parts */

@@ -1,15 +1,37 @@
-// Charts of the CPU and memory usage since the dashboard was opened, for at most an hour.
+// Charts of the history that the nodes keep, and of the live usage since the dashboard was opened.
 
-import { h } from '../lib/dom.js';
-import { formatBytes, formatCores } from '../lib/format.js';
+import { h, inputValue } from '../lib/dom.js';
+import { capitalize, formatBytes, formatCores } from '../lib/format.js';
+import { poll } from '../lib/query.js';
+import { redraw } from '../lib/redraw.js';
 import { STEP_MILLIS, usageHistory } from '../state/usage.js';
-import { card, quiet } from './components.js';
+import { card, empty, quiet, whenLoaded } from './components.js';
+
+/** @typedef {import('../lib/dom.js').Child} Child */
+/** @typedef {{kind: string, name?: string}} Subject without a name, all of that kind */
+/** @typedef {{Name: string, Stack?: string, Metrics: Record<string, (number | null)[]>}} Series */
+/** @typedef {{Start: string, StepSeconds: number, Series: Series[], Warnings: string[]}} History */
+/** @typedef {{cpu?: number, memory?: number, disk?: number}} Capacity the top of the charts */
+/**
+ * @typedef {object} Chart
+ * @property {string} metric
+ * @property {string} [label]
+ * @property {(value: number) => string} format
+ * @property {number} [scaleMin]
+ * @property {boolean} [total] the values are counts, so the caption has their sum instead of the last one
+ */
 
 const HEIGHT = 100;
 const STEPS_MIN = 8;
-
 /** An idle container's noise should not fill the chart. */
 const CORES_SCALE_MIN = 0.1;
+const HISTORY_MAX_AGE_MILLIS = 60_000;
+const RANGES = { live: 'Live', '1h': 'Last hour', '24h': 'Last 24 hours', '7d': 'Last 7 days', '30d': 'Last 30 days' };
+const TIMES = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+
+let chosenRange = '';
+/** @type {number | undefined} the pointer's position in a chart, from 0 to 1 */
+let pointer;
 
 /**
  * Returns the points of each run of consecutive samples, as SVG coordinates.
@@ -33,37 +55,116 @@ function segments(values, scale) {
   return result;
 }
 
-/**
- * @param {string} name
- * @param {number[]} values
- * @param {number} scaleMin
- * @param {(value: number) => string} format
- */
-function chart(name, values, scaleMin, format) {
-  const known = values.filter((value) => !Number.isNaN(value));
-  const peak = Math.max(0, ...known);
-  const latest = known.at(-1) ?? 0;
-  const runs = segments(values, Math.max(scaleMin, 1.2 * peak));
-  return h('figure', { class: 'chart' },
-    h('figcaption', {}, quiet(name), h('b', {}, format(latest)), quiet(`peak ${format(peak)}`)),
-    h('svg', { viewBox: `0 0 ${values.length} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
-      h('path', { class: 'area', d: runs.map(({ from, to, points }) => `M${from},${HEIGHT} ${points} ${to},${HEIGHT}z`).join('') }),
-      h('path', { class: 'line', d: runs.map(({ points }) => `M${points}`).join('') })));
+/** @param {PointerEvent} event */
+function trackPointer({ type, clientX, currentTarget }) {
+  const { left, width } = /** @type {Element} */ (currentTarget).getBoundingClientRect();
+  pointer = type === 'pointerleave' ? undefined : Math.max(0, (clientX - left) / width);
+  redraw();
 }
 
 /**
- * @param {string} id of a node, service or task
- * @param {{cpu?: number, memory?: number}} [capacity] the top of the charts
+ * @param {Chart} options
+ * @param {number[]} values NaN where there is no sample
+ * @param {number} startMillis
+ * @param {number} stepMillis
  */
-export function usageCard(id, capacity = {}) {
+function chart({ metric, label = metric, format, scaleMin, total }, values, startMillis, stepMillis) {
+  const known = values.filter((value) => !Number.isNaN(value));
+  const peak = Math.max(0, ...known);
+  const summary = total ? known.reduce((sum, value) => sum + value, 0) : known.at(-1) ?? NaN;
+  const step = pointer === undefined ? undefined : Math.min(values.length - 1, Math.floor(pointer * values.length));
+  const shown = step === undefined ? summary : values[step];
+  const runs = segments(values, Math.max(scaleMin || 1, 1.2 * peak));
+  return h('figure', { class: 'chart' },
+    h('figcaption', {}, quiet(label), h('b', {}, Number.isNaN(shown) ? 'no data' : format(shown)), quiet(known.length > 0 && `peak ${format(peak)}`)),
+    h('svg', { viewBox: `0 0 ${values.length} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true', onpointermove: trackPointer, onpointerleave: trackPointer },
+      h('path', { class: 'area', d: runs.map(({ from, to, points }) => `M${from},${HEIGHT} ${points} ${to},${HEIGHT}z`).join('') }),
+      h('path', { class: 'line', d: runs.map(({ points }) => `M${points}`).join('') }),
+      step !== undefined && h('path', { class: 'line', d: `M${step + 0.5},0V${HEIGHT}` })),
+    h('div', { class: 'axis' }, quiet(TIMES.format(startMillis + (step ?? 0) * stepMillis)), step === undefined && quiet('now')));
+}
+
+/**
+ * @param {Series[]} series
+ * @param {string} metric
+ */
+function addUp(series, metric) {
+  return Object.values(series[0].Metrics)[0].map((_, step) => {
+    const known = series.flatMap(({ Metrics }) => Metrics[metric]?.[step] ?? []);
+    return known.length > 0 ? known.reduce((sum, value) => sum + value) : NaN;
+  });
+}
+
+/**
+ * @param {History} history
+ * @param {Chart[]} charts
+ */
+const historyCharts = ({ Start, StepSeconds, Series, Warnings }, charts) => [
+  Series.length > 0
+    ? h('div', { class: 'charts' }, charts.map((each) => chart(each, addUp(Series, each.metric), Date.parse(Start), 1000 * StepSeconds)))
+    : empty('Nothing was recorded in this time. Nodes take a sample every minute.'),
+  Warnings.length > 0 && h('p', { class: 'body quiet' }, Warnings.map((warning) => `${capitalize(warning)}. `)),
+];
+
+/**
+ * @param {Subject & {range: string, daily?: boolean}} parameters
+ * @returns {import('../lib/query.js').Result<History>}
+ */
+export const recordedUsage = (parameters) => poll('skep/usage/history', parameters, HISTORY_MAX_AGE_MILLIS);
+
+/**
+ * A card with charts of the nodes' history, and a choice of range.
+ * @param {string} title
+ * @param {Subject} subject
+ * @param {Chart[]} charts
+ * @param {{live?: Child, range?: string}} [options] the content of the range Live, and the range until one is chosen
+ */
+export function historyCard(title, subject, charts, { live, range: initial = '1h' } = {}) {
+  const recordedRange = chosenRange === 'live' ? initial : chosenRange || initial;
+  const history = recordedUsage({ ...subject, range: recordedRange });
+  // New services and Docker Engines have no history.
+  const isLive = live && (chosenRange ? chosenRange === 'live' : history.error || history.data?.Series.length === 0);
+  const onchange = (/** @type {Event} */ event) => {
+    chosenRange = inputValue(event);
+    redraw();
+  };
+  const select = h('select', { 'aria-label': 'Time range', value: isLive ? 'live' : recordedRange, onchange },
+    Object.entries(RANGES).map(([value, label]) => (live || value !== 'live') && h('option', { value }, label)));
+  return card({ title, aside: select }, isLive ? live : whenLoaded(history, (data) => historyCharts(data, charts)));
+}
+
+/**
+ * @param {Capacity} capacity
+ * @returns {Chart[]}
+ */
+export const usageCharts = ({ cpu, memory, disk }) => [
+  { metric: 'CPU', format: formatCores, scaleMin: cpu || CORES_SCALE_MIN },
+  { metric: 'MemoryBytes', label: 'Memory', format: formatBytes, scaleMin: memory },
+  { metric: 'DiskBytes', label: 'Disk', format: formatBytes, scaleMin: disk },
+];
+
+/**
+ * @param {string} id
+ * @param {Chart[]} charts
+ */
+function liveCharts(id, charts) {
   const history = usageHistory(id);
   const first = history?.memory.findIndex((value) => !Number.isNaN(value)) ?? -1;
   if (!history || first < 0) {
     return null;
   }
   const steps = Math.max(STEPS_MIN, history.memory.length - first);
-  return card({ title: 'Usage', aside: quiet(`last ${Math.round((steps * STEP_MILLIS) / 60_000)} min`) },
-    h('div', { class: 'charts' },
-      chart('CPU', [...history.cpu.slice(-steps)], capacity.cpu || CORES_SCALE_MIN, formatCores),
-      chart('Memory', [...history.memory.slice(-steps)], capacity.memory || 1, formatBytes)));
+  return h('div', { class: 'charts' }, [history.cpu, history.memory].map((values, index) =>
+    chart(charts[index], [...values.slice(-steps)], Date.now() - steps * STEP_MILLIS, STEP_MILLIS)));
+}
+
+/**
+ * @param {string} id of a node, service or task
+ * @param {Subject} [subject] absent for a task, which has only live charts
+ * @param {Capacity} [capacity]
+ */
+export function usageCard(id, subject, capacity = {}) {
+  const charts = usageCharts(capacity);
+  const live = liveCharts(id, charts);
+  return subject ? historyCard('Usage', subject, charts, { live }) : live && card('Usage', live);
 }

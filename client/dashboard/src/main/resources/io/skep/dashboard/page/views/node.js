@@ -30,7 +30,7 @@ export default function nodePage({ id }) {
     pageHeader({ title: nodeName(id), parent: PARENT, status, actions: actionBar(nodeActions(node)) }),
     (status.tone !== 'ok' || findingsAbout(id).length > 0) && diagnosis('node', id),
     columns([
-      usageCard(id, { cpu: NanoCPUs / 1e9, memory: MemoryBytes }),
+      usageCard(id, { kind: 'node', name: id }, { cpu: NanoCPUs / 1e9, memory: MemoryBytes, disk: hostUsage(id)?.DiskBytes }),
       card('Tasks', taskTable(tasks, { showNode: false })),
     ], [
       card('Host', h('div', { class: 'body' }, hostMeters(node))),

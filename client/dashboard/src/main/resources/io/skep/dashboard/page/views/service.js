@@ -45,7 +45,7 @@ function details(service) {
     columns([
       routes.length > 0 && card('HTTPS', routeTable(routes)),
       card('Tasks', taskTable(current)),
-      usageCard(service.ID),
+      usageCard(service.ID, { kind: 'service', name: service.Spec.Name }),
       past.length > 0 && card('Task history', taskTable(past, { history: true })),
       environmentCard(service),
     ], [settingsCard(service)]),

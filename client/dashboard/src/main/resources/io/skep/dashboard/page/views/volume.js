@@ -1,11 +1,12 @@
-// One volume: its move, its copies and its snapshots.
+// One volume: its move, its copies, its snapshots and its files.
 
 import { volumeActions } from '../actions/volume-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, formatBytes, formatDateTime } from '../lib/format.js';
 import { activeMove, backupStatus, copyStatus, formerServices, snapshotsOf, volumeKind, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
 import { actionBar } from '../ui/action-dialog.js';
-import { badge, bar, card, code, columns, labelLines, link, notFound, notice, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
+import { badge, bar, card, code, columns, labelLines, link, notFound, notice, pageHeader, properties, quiet, relativeTime, tabs, whenLoaded } from '../ui/components.js';
+import { fileBrowser } from '../ui/file-browser.js';
 import { serviceLinks } from '../ui/service-table.js';
 import { table } from '../ui/table.js';
 
@@ -54,7 +55,6 @@ const snapshotTable = (snapshots) => table({
 
 /** @param {Api.Volume} volume */
 const details = (volume) => [
-  pageHeader({ title: volume.Name, parent: PARENT, status: volumeStatus(volume), actions: actionBar(volumeActions(volume)) }),
   moveCard(volume),
   columns([
     card('Copies', copyTable(volume)),
@@ -76,11 +76,16 @@ const details = (volume) => [
 ];
 
 /** @param {import('../lib/route.js').Route} route */
-export default function volumePage({ id: name }) {
+export default function volumePage(route) {
+  const name = route.id;
   const list = volumeList();
   if (!list.data) {
     return [pageHeader({ title: name, parent: PARENT }), whenLoaded(list, () => null)];
   }
   const volume = list.data.Volumes.find((other) => other.Name === name);
-  return volume ? details(volume) : notFound('volume', PARENT);
+  return volume ? [
+    pageHeader({ title: volume.Name, parent: PARENT, status: volumeStatus(volume), actions: route.tab !== 'files' && actionBar(volumeActions(volume)) }),
+    tabs(route, { '': 'Details', files: 'Files' }),
+    route.tab === 'files' ? fileBrowser(route) : details(volume),
+  ] : notFound('volume', PARENT);
 }

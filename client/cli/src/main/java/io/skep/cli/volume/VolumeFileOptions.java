@@ -1,0 +1,60 @@
+package io.skep.cli.volume;
+
+import io.skep.cli.command.TimeConverter;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The volume or the backup whose files a command reads. */
+final class VolumeFileOptions {
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "Volume name")
+    private String name = "";
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            converter = BackupTime.class,
+            description =
+                    "Read the last backup up to this time: latest, 2026-03-01T03:00:00Z, a local time or day, or an age such as 36h (default: the live volume)")
+    private String at = "";
+
+    @Option(names = "--cluster", paramLabel = "ID", description = "Read a backup of another cluster")
+    private String cluster = "";
+
+    /** Converts {@code --at} to the API's form. */
+    static final class BackupTime implements ITypeConverter<String> {
+        static final String LATEST = "latest";
+
+        @Override
+        public String convert(String text) {
+            return text.strip().equalsIgnoreCase(LATEST)
+                    ? LATEST
+                    : new TimeConverter().convert(text).toString();
+        }
+    }
+
+    ApiClient api() {
+        return daemon.api();
+    }
+
+    String name() {
+        return name;
+    }
+
+    String uri(String endpoint, String path) throws IOException {
+        return uri(name, endpoint, path, at, cluster);
+    }
+
+    static String uri(String volume, String endpoint, String path, String at, String cluster) throws IOException {
+        return VolumeCommand.path(volume) + endpoint + "?path=" + ApiRequest.encode(path) + "&at="
+                + ApiRequest.encode(at) + "&cluster=" + ApiRequest.encode(cluster);
+    }
+}

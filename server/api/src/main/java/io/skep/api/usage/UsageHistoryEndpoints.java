@@ -1,0 +1,182 @@
+package io.skep.api.usage;
+
+import com.google.protobuf.ByteString;
+import io.netty.handler.codec.http.QueryStringEncoder;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.backend.ParallelCalls;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.UsageBlock;
+import io.skep.wire.UsageMetric;
+import io.skep.wire.UsageSeries;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /skep/usage/history}: asks the nodes for their usage history, and adds up the series that the caller may see.
+ */
+public final class UsageHistoryEndpoints {
+    private static final String NODE_PATH = "/skep/local-usage/history";
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final int STEPS_MAX = 360;
+    private static final List<Integer> STEP_SECONDS =
+            List.of(UsageHistory.STEP_SECONDS, 300, UsageHistory.COMPACT_STEP_SECONDS, 7200);
+    private static final Pattern RANGE = Pattern.compile("([1-9][0-9]{0,2})([hd])");
+
+    private final ClusterProvider clusterProvider;
+    private final Supplier<CallerPermissions> permissions;
+
+    /** @param clusterProvider provides the whole cluster, because a service may have run on any node */
+    public UsageHistoryEndpoints(ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions) {
+        this.clusterProvider = clusterProvider;
+        this.permissions = permissions;
+    }
+
+    public void addTo(Router router) {
+        router.add("GET", "/skep/usage/history", this::history);
+    }
+
+    /** Adds a node's side, which only node calls reach. */
+    public static void addToNode(Router router, UsageHistory history) {
+        router.add("GET", NODE_PATH, call -> {
+            UsageGrid grid = new UsageGrid(
+                    Long.parseLong(call.query("start")),
+                    Integer.parseInt(call.query("step")),
+                    Integer.parseInt(call.query("steps")));
+            String kind = call.query("kind");
+            String name = call.query("name");
+            history.readInto(
+                    grid,
+                    subject -> subject.getKind().equals(kind)
+                            && (name.isEmpty() || subject.getName().equals(name)));
+            return new Reply.Buffered(
+                    200, "application/x-protobuf", grid.toBlock().toByteString(), Map.of());
+        });
+    }
+
+    private Reply history(Call call) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState state = cluster.lastKnownState();
+        CallerPermissions rights = permissions.get();
+        ClusterState visible = AuthorizedView.of(state, rights);
+        String kind = call.query("kind").isEmpty() ? UsageSampler.NODE : call.query("kind");
+        String name = call.query("name");
+        boolean ofNodes = kind.equals(UsageSampler.NODE);
+        List<Node> nodes = ofNodes && !name.isEmpty()
+                ? List.of(ObjectLookup.find(visible, Kind.NODE, name))
+                : List.copyOf((ofNodes ? visible : state).nodes().values());
+
+        int range = rangeSeconds(call.query("range"));
+        int step = call.flag("daily")
+                ? UsageFile.DAY_SECONDS
+                : STEP_SECONDS.stream()
+                        .filter(each -> range <= each * STEPS_MAX)
+                        .findFirst()
+                        .orElseThrow();
+        int steps = Math.ceilDiv(range, step) + 1;
+        long start = (cluster.now().getEpochSecond() / step - steps + 1) * step;
+        QueryStringEncoder query = new QueryStringEncoder(NODE_PATH);
+        Map.of("kind", kind, "name", ofNodes ? "" : name, "start", start, "step", step, "steps", steps)
+                .forEach((key, value) -> query.addParam(key, String.valueOf(value)));
+        String uri = query.toString();
+
+        UsageTotals totals = new UsageTotals(new UsageGrid(start, step, steps), rights, visible);
+        List<Optional<String>> problems = ParallelCalls.run(
+                nodes.stream()
+                        .<Callable<String>>map(node -> () -> ask(cluster, node, uri, totals))
+                        .toList(),
+                TIMEOUT);
+        List<String> warnings = new ArrayList<>();
+        for (int i = 0; i < nodes.size(); i++) {
+            String problem = problems.get(i).orElse("is not responding, so its usage is missing");
+            if (!problem.isEmpty()) {
+                Node node = visible.nodes().get(nodes.get(i).getId());
+                warnings.add((node == null ? "a node" : "node " + DisplayFormat.name(node)) + " " + problem);
+            }
+        }
+        return reply(totals.toBlock(), warnings);
+    }
+
+    private static int rangeSeconds(String text) {
+        Matcher range = RANGE.matcher(text.isEmpty() ? "1d" : text);
+        int seconds = range.matches()
+                ? Integer.parseInt(range.group(1)) * (range.group(2).equals("h") ? 3600 : UsageFile.DAY_SECONDS)
+                : 0;
+        if (seconds == 0 || seconds > UsageHistory.DAYS * UsageFile.DAY_SECONDS) {
+            throw new ApiException(400, "invalid range \"" + text + "\": expected hours or days from 1h to 30d");
+        }
+        return seconds;
+    }
+
+    /** Returns why a node's usage is missing, or the empty string. */
+    private static String ask(ClusterAccess cluster, Node node, String uri, UsageTotals totals)
+            throws IOException, InterruptedException {
+        if (!NodeCapabilities.isSkep(node)) {
+            return "runs Docker Engine, which keeps no usage history";
+        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS) {
+            return "runs an older Skep version, which keeps no usage history";
+        } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            return "is down, so its usage is missing";
+        }
+        totals.add(node, UsageBlock.parseFrom(NodeRequests.send(cluster, node, "GET", uri, ByteString.EMPTY)));
+        return "";
+    }
+
+    private static Reply reply(UsageBlock block, List<String> problems) {
+        Set<String> warnings = new TreeSet<>(problems);
+        if (block.getTruncated()) {
+            warnings.add("only " + UsageGrid.SUBJECTS_MAX + " series are included; select one by its name");
+        }
+        List<UsageSeries> sorted = block.getSeriesList().stream()
+                .sorted(Comparator.comparing(series -> series.getSubject().getName()))
+                .toList();
+        return Reply.json(JsonOut.object(out -> {
+            out.text("Start", Instant.ofEpochSecond(block.getStartEpochSecond()).toString());
+            out.number("StepSeconds", block.getStepSeconds());
+            out.array("Series", sorted, UsageHistoryEndpoints::write);
+            out.texts("Warnings", warnings);
+        }));
+    }
+
+    private static void write(JsonOut out, UsageSeries series) {
+        out.text("Name", series.getSubject().getName());
+        out.textOrOmit("Stack", series.getSubject().getStack());
+        out.object("Metrics", metrics -> {
+            for (UsageMetric metric : series.getMetricsList()) {
+                List<@Nullable Double> values = new ArrayList<>();
+                for (float value : metric.getValuesList()) {
+                    values.add(Float.isFinite(value) ? Math.rint(value * 1000.0) / 1000 : null);
+                }
+                metrics.tree(metric.getName(), values);
+            }
+        });
+    }
+}

@@ -1,0 +1,63 @@
+package io.skep.api.usage;
+
+import io.skep.control.access.CallerPermissions;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.Annotations;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.UsageBlock;
+import io.skep.wire.UsageMetric;
+import io.skep.wire.UsageSeries;
+import io.skep.wire.UsageSubject;
+
+/** Adds up the nodes' series that one caller may see. Thread-safe. */
+final class UsageTotals {
+    private final UsageGrid grid;
+    private final CallerPermissions rights;
+    private final ClusterState visible;
+    private boolean truncated;
+
+    UsageTotals(UsageGrid grid, CallerPermissions rights, ClusterState visible) {
+        this.grid = grid;
+        this.rights = rights;
+        this.visible = visible;
+    }
+
+    synchronized void add(Node node, UsageBlock block) {
+        truncated |= block.getTruncated();
+        for (UsageSeries series : block.getSeriesList()) {
+            UsageSubject subject = series.getSubject();
+            boolean ofNode = subject.getKind().equals(UsageSampler.NODE);
+            if (ofNode ? visible.nodes().get(node.getId()) != null : isVisible(subject, node)) {
+                UsageSubject shown = subject.toBuilder()
+                        .clearService()
+                        .setName(ofNode ? DisplayFormat.name(node) : subject.getName())
+                        .build();
+                series.getMetricsList().forEach(metric -> grid.add(shown, metric, UsageMetric.Aggregation.SUM, block));
+            }
+        }
+    }
+
+    /** The recorded stack decides, because the service may be gone, or its name may now be another stack's. */
+    private boolean isVisible(UsageSubject subject, Node node) {
+        String stack = subject.getStack();
+        Role byStack = stack.isEmpty() ? rights.roleFor(Annotations.getDefaultInstance()) : rights.roleForStack(stack);
+        if (byStack != Role.NONE
+                || (subject.getKind().equals(UsageSampler.SERVICE) && rights.roleFor(node) != Role.NONE)) {
+            return true;
+        }
+        Service service = visible.services().byName(subject.getService());
+        return service != null
+                && (stack.isEmpty()
+                        || stack.equals(service.getSpec()
+                                .getAnnotations()
+                                .getLabelsOrDefault(CallerPermissions.STACK_LABEL, "")));
+    }
+
+    synchronized UsageBlock toBlock() {
+        UsageBlock block = grid.toBlock();
+        return truncated ? block.toBuilder().setTruncated(true).build() : block;
+    }
+}

@@ -1,0 +1,285 @@
+package io.skep.api.volume;
+
+import io.netty.handler.codec.http.QueryStringEncoder;
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backup.ManagerBackupCluster;
+import io.skep.api.backup.RepositoryEndpoints;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.ResponseOutputStream;
+import io.skep.api.http.Router;
+import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticFiles;
+import io.skep.backup.restic.ResticSnapshot;
+import io.skep.backup.run.BackupRunner;
+import io.skep.common.EngineException;
+import io.skep.common.files.DirectoryPage;
+import io.skep.common.files.VolumeEntry;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.access.VolumeFilePolicy;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.volume.SharedVolumeRules;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.engine.file.RebasedArchive;
+import io.skep.node.SwarmNode;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lists, downloads and restores single files of a volume. This manager reads backups itself, so that works without the
+ * volume's node; {@link LocalFileEndpoints} on that node does the rest.
+ */
+public final class VolumeFileEndpoints {
+    private static final Logger LOG = LoggerFactory.getLogger(VolumeFileEndpoints.class);
+    private static final String LATEST = "latest";
+
+    private final SwarmNode self;
+    private final ClusterProvider clusterProvider;
+    private final ResticDirectories directories;
+    private final Supplier<CallerPermissions> permissions;
+
+    /** @param self the unfiltered node, because no operator's view has the repository */
+    public VolumeFileEndpoints(SwarmNode self, ResticDirectories directories, Supplier<CallerPermissions> permissions) {
+        this.self = self;
+        this.clusterProvider = new ClusterProvider(self);
+        this.directories = directories;
+        this.permissions = permissions;
+    }
+
+    private interface Handler {
+        Reply handle(Call call, ClusterState state, String name) throws IOException, InterruptedException;
+    }
+
+    public void addTo(Router router) {
+        add(router, "GET", "/snapshots", (_, _, name) -> snapshots(name));
+        add(router, "GET", "/files", this::list);
+        add(router, "GET", "/files/content", this::download);
+        add(router, "POST", "/files/restore", this::restore);
+    }
+
+    private void add(Router router, String method, String suffix, Handler handler) {
+        router.add(method, "/skep/volumes/{name}" + suffix, call -> {
+            ClusterState state = clusterProvider.cluster().read();
+            String name = ClusterVolumeEndpoints.name(call);
+            authorize(state, name);
+            try {
+                return handler.handle(call, state, name);
+            } catch (NodeRequests.RejectedException e) {
+                return Reply.error(e.status(), String.valueOf(e.getMessage()));
+            } catch (IOException e) {
+                return Reply.error(500, String.valueOf(e.getMessage()));
+            }
+        });
+    }
+
+    private void authorize(ClusterState state, String name) {
+        CallerPermissions rights = permissions.get();
+        VolumeRecord volume = AuthorizedView.of(state, rights).volumes().get(name);
+        if (volume == null && !rights.isAdministrator()) {
+            throw ClusterVolumeEndpoints.notFound(name);
+        }
+        String denial = volume == null ? null : VolumeFilePolicy.denial(state, rights, volume);
+        if (denial != null) {
+            throw new ApiException(
+                    403,
+                    "access denied: " + rights.callerName() + " may not access the files of volume " + name + ": "
+                            + denial);
+        }
+    }
+
+    private BackupRunner backups() {
+        return new BackupRunner(new ManagerBackupCluster(self, clusterProvider.cluster(), null), directories);
+    }
+
+    private Reply snapshots(String name) throws IOException, InterruptedException {
+        List<ResticSnapshot> snapshots =
+                Lookups.requireCluster(clusterProvider.cluster().localState())
+                                .getBackups()
+                                .hasSettings()
+                        ? backups().snapshots().stream()
+                                .filter(each -> each.tag().equals(ResticSnapshot.volumeTag(name)))
+                                .toList()
+                        : List.of();
+        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, RepositoryEndpoints::write)));
+    }
+
+    private ResticSnapshot snapshot(Call call, String name) throws IOException, InterruptedException {
+        if (!call.query("cluster").isEmpty() && !permissions.get().isAdministrator()) {
+            throw new ApiException(403, "access denied: the backups of another cluster require the admin role");
+        }
+        String at = call.query("at");
+        try {
+            return backups()
+                    .find(
+                            ResticSnapshot.volumeTag(name),
+                            call.query("cluster"),
+                            at.isEmpty() || at.equals(LATEST)
+                                    ? null
+                                    : OffsetDateTime.parse(at).toInstant());
+        } catch (DateTimeParseException _) {
+            throw new ApiException(400, "invalid at \"" + at + "\": expected a time in RFC 3339 format, or latest");
+        }
+    }
+
+    private ResticFiles open(ClusterState state, ResticSnapshot snapshot) throws IOException, InterruptedException {
+        return new ResticFiles(BackupRunner.settings(state).getRepository(), directories, snapshot.id());
+    }
+
+    private static boolean isLive(Call call) {
+        return call.query("at").isEmpty() && call.query("cluster").isEmpty();
+    }
+
+    private Reply list(Call call, ClusterState state, String name) throws IOException, InterruptedException {
+        if (isLive(call)) {
+            return forward(call, state, name, "/files");
+        }
+        String path = VolumeFileFormat.path(call);
+        DirectoryPage<VolumeEntry> page = VolumeFileFormat.page(call);
+        ResticSnapshot snapshot = snapshot(call, name);
+        try (ResticFiles files = open(state, snapshot)) {
+            VolumeEntry listed = files.find(path, false, entry -> page.offer(entry.name(), entry))
+                    .entry();
+            return Reply.json(JsonOut.object(out -> {
+                RepositoryEndpoints.write(out, snapshot);
+                VolumeFileFormat.writeListing(out, listed, page.entries(), page);
+            }));
+        }
+    }
+
+    private Reply download(Call call, ClusterState state, String name) throws IOException, InterruptedException {
+        if (isLive(call)) {
+            return forward(call, state, name, "/files/content");
+        }
+        String path = VolumeFileFormat.path(call);
+        ResticSnapshot snapshot = snapshot(call, name);
+        ResticFiles.Found found;
+        try (ResticFiles files = open(state, snapshot)) {
+            found = files.find(path, false, _ -> {});
+        }
+        VolumeEntry entry = found.entry();
+        return VolumeFileFormat.download(call, entry, response -> {
+            OutputStream out = ResponseOutputStream.buffered(response);
+            try (ResticFiles files = open(state, snapshot)) {
+                files.read(found, in -> {
+                    if (entry.isDirectory()) {
+                        RebasedArchive.copy(
+                                in,
+                                found.location().substring(1) + "/",
+                                entry,
+                                VolumeFileFormat.downloadName(call, entry),
+                                out);
+                    } else {
+                        in.transferTo(out);
+                    }
+                });
+            } catch (IOException | EngineException e) {
+                // The client sees only that the response is cut off.
+                LOG.warn("backup: a download from volume {} ended early: {}", name, e.getMessage());
+                throw new IOException(e);
+            }
+            out.flush();
+        });
+    }
+
+    private Reply restore(Call call, ClusterState state, String name) throws IOException, InterruptedException {
+        if (VolumeFileFormat.path(call).isEmpty()) {
+            throw new ApiException(
+                    400,
+                    "invalid path: expected a file or directory inside the volume; to restore all of it, run \"skep volume restore "
+                            + name + "\"");
+        }
+        VolumeRecord before = state.volumes().get(name);
+        if (before != null) {
+            VolumeRecords.requireNotHeld(before);
+        }
+        Node node = nodeWithData(state, name);
+        ResticSnapshot snapshot = snapshot(call, name);
+        String uri = LocalVolumeEndpoints.PATH + "/" + target(call, state, name, "/files/restore") + "&snapshot="
+                + snapshot.id();
+        String kept = NodeRequests.send(
+                        clusterProvider.cluster(),
+                        node,
+                        "POST",
+                        uri,
+                        BackupRunner.settings(state).getRepository().toByteString())
+                .toStringUtf8();
+        VolumeRecord after = clusterProvider.cluster().read().volumes().get(name);
+        if (before != null && (after == null || after.hasHold() || dataGeneration(after) != dataGeneration(before))) {
+            throw new ApiException(
+                    409, "volume " + name + " was moved or replaced during the restore; repeat the command");
+        }
+        return Reply.json(JsonOut.object(out -> {
+            RepositoryEndpoints.write(out, snapshot);
+            out.text("Node", DisplayFormat.name(node));
+            out.textOrOmit("Replaced", kept);
+        }));
+    }
+
+    private static long dataGeneration(VolumeRecord volume) {
+        return SharedVolumeRules.isShared(volume) ? volume.getDataGeneration() : volume.getGeneration();
+    }
+
+    private Reply forward(Call call, ClusterState state, String name, String suffix) throws InterruptedException {
+        String target = target(call, state, name, suffix);
+        return new NodeVolumes(clusterProvider.cluster())
+                .forward(call, nodeWithData(state, name), target, Router.InputMode.WHOLE);
+    }
+
+    /** The location of the data comes from the volume's record, and never from the client. */
+    private static String target(Call call, ClusterState state, String name, String suffix) {
+        QueryStringEncoder target = new QueryStringEncoder(name + suffix);
+        target.addParam("path", VolumeFileFormat.path(call));
+        List.of("after", "match", "limit").forEach(key -> target.addParam(key, call.query(key)));
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null) {
+            target.addParam("bind", volume.getHostPath());
+            target.addParam("shared", String.valueOf(SharedVolumeRules.isShared(volume)));
+        }
+        return target.toString();
+    }
+
+    private Node nodeWithData(ClusterState state, String name) throws InterruptedException {
+        VolumeRecord volume = state.volumes().get(name);
+        Node node = volume == null
+                ? new VolumeTransferEndpoints(clusterProvider).onlyHolder(state, name)
+                : state.nodes().get(volume.getNodeId());
+        if (volume != null && !volume.getFileSystemId().isEmpty() && (node == null || obstacle(node) != null)) {
+            node = state.nodes().values().stream()
+                    .filter(other -> obstacle(other) == null
+                            && SharedVolumeRules.fileSystemId(other).equals(volume.getFileSystemId()))
+                    .findFirst()
+                    .orElse(node);
+        }
+        String obstacle = node == null ? "no node has its current data" : obstacle(node);
+        if (node == null || obstacle != null) {
+            throw new ApiException(
+                    503,
+                    "failed to reach volume " + name + ": " + obstacle + "; to read a backup, run \"skep volume files "
+                            + name + " --at latest\"");
+        }
+        return node;
+    }
+
+    private static @Nullable String obstacle(Node node) {
+        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS
+                ? "node " + DisplayFormat.name(node) + " runs an older Skep version"
+                : NodeVolumes.unreachable(node);
+    }
+}

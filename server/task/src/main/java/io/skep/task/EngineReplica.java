@@ -19,10 +19,10 @@ import io.skep.linux.KernelFile;
 import io.skep.network.kernel.ReplicaEncryption;
 import io.skep.wire.Peer;
 import io.skep.wire.ReplicaOrder;
+import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -256,7 +256,8 @@ final class EngineReplica implements ReplicaDevice {
         if (!ReplicaData.idOf(volumes.find(name)).equals(id)) {
             return 0;
         }
-        FileStore disk = Files.getFileStore(resource.mountPoint());
+        // A FileStore would read the whole mount table, each second for each volume.
+        File disk = resource.mountPoint().toFile();
         long free = disk.getUsableSpace() - volumes.replicas().demandBytes(name);
         long total = disk.getTotalSpace();
         // The standby has to have the present size too, and to know of it.

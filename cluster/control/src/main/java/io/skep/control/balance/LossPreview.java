@@ -143,7 +143,7 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
                 .orElseGet(() -> new ServiceOutcome(service, Outcome.RETURNS, target, "a second replica keeps it up"));
     }
 
-    /** A standby is chosen for one group of volumes, and may lack the room for several at once. */
+    /** A standby is chosen for one group of volumes, and may lack the resources for several at once. */
     private static ServiceOutcome onStandby(ClusterState state, Task task, String standbyId, List<Task> takenOver) {
         String service = task.getServiceAnnotations().getName();
         String name = VolumeRecords.nodeName(state, standbyId);
@@ -154,7 +154,8 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
             return new ServiceOutcome(service, Outcome.RETURNS, "on " + name + ", with its data", "");
         }
         takenOver.removeLast();
-        return new ServiceOutcome(service, Outcome.WAITS, "standby " + name + ": " + rejection, "make room on " + name);
+        return new ServiceOutcome(
+                service, Outcome.WAITS, "standby " + name + ": " + rejection, "free resources on " + name);
     }
 
     private static @Nullable ServiceOutcome waitsFor(ClusterState state, String service, VolumeRecord volume) {

@@ -90,7 +90,8 @@ final class LossPreviewTest {
         }
         nodes.settle();
         assertThat(outcomes("a")).hasSize(2).endsWith("one RETURNS: on host-b, with its data; ");
-        assertThat(outcomes("a").getFirst()).contains("two WAITS", "insufficient resources", "make room on host-b");
+        assertThat(outcomes("a").getFirst())
+                .contains("two WAITS", "insufficient resources", "free resources on host-b");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.skep.engine.replica;
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -10,6 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +28,7 @@ public final class DrbdHost {
 
     private final Path directory;
     private final Path runDirectory;
+    private final Lock setup = new ReentrantLock(true);
     private boolean prepared;
 
     /**
@@ -74,6 +78,20 @@ public final class DrbdHost {
         return Files.exists(STATUS)
                 ? DrbdStatus.parse(Files.readString(STATUS, StandardCharsets.ISO_8859_1), minor)
                 : null;
+    }
+
+    /**
+     * Resources come up one at a time, because their programs would compete for loop devices, and make a small node
+     * miss its heartbeats. The caller unlocks.
+     */
+    Lock awaitSetupTurn() throws IOException {
+        try {
+            setup.lockInterruptibly();
+            return setup;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the operation was cancelled");
+        }
     }
 
     /** Loads the module, and installs the handler. */

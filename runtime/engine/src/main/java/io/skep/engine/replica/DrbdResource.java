@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,20 @@ public final class DrbdResource {
 
     /** Brings the resource up, or gives it its disk back. */
     public void attach(long sizeBytes, boolean create) throws IOException {
+        if (status() != null) {
+            // It may be frozen, so it must neither wait for others nor delay them.
+            attachDisk(sizeBytes, create);
+            return;
+        }
+        Lock turn = host.awaitSetupTurn();
+        try {
+            attachDisk(sizeBytes, create);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void attachDisk(long sizeBytes, boolean create) throws IOException {
         Path complete = directory.resolve("created");
         boolean blank = !Files.exists(complete);
         if (blank && !create) {

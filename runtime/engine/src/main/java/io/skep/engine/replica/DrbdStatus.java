@@ -19,20 +19,20 @@ public record DrbdStatus(
     /** Returns the state of a device, or null if it does not exist. */
     static @Nullable DrbdStatus parse(String text, int minor) {
         Matcher device = DEVICE.matcher(text);
-        while (device.find()) {
-            if (device.group(1).equals(Integer.toString(minor))) {
-                Matcher progress = PROGRESS.matcher(device.group(8));
-                return new DrbdStatus(
-                        device.group(2),
-                        device.group(3),
-                        device.group(4),
-                        device.group(5),
-                        device.group(6),
-                        device.group(7).equals("s"),
-                        progress.find() ? Integer.parseInt(progress.group(1)) : 0);
-            }
+        // Each replica asks twice a second, so it skips the others' lines.
+        int start = text.indexOf((minor < 10 ? " " : "") + minor + ": cs:");
+        if (start < 0 || !device.region(start, text.length()).lookingAt()) {
+            return null;
         }
-        return null;
+        Matcher progress = PROGRESS.matcher(device.group(8));
+        return new DrbdStatus(
+                device.group(2),
+                device.group(3),
+                device.group(4),
+                device.group(5),
+                device.group(6),
+                device.group(7).equals("s"),
+                progress.find() ? Integer.parseInt(progress.group(1)) : 0);
     }
 
     public boolean isPrimary() {

@@ -26,7 +26,7 @@ record LoopFile(Path file) {
         FileStore disk = Files.getFileStore(file.resolveSibling("."));
         if (missing > disk.getUsableSpace() - Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20)) {
             // It names no free space, which would change the message at each attempt.
-            throw new IOException("the disk lacks room for " + ByteSizes.format(missing) + "; free some space");
+            throw new IOException("the disk lacks space for " + ByteSizes.format(missing) + "; free some");
         }
         var _ = Programs.run("fallocate", "--length", Long.toString(bytes), file.toString());
         var _ = Programs.run("sync", file.toString());
